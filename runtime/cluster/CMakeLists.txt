@@ -66,5 +66,4 @@ caps_sources(cluster GROUP control
   hosts/hosts_file.cpp
   hosts/rendezvous.cpp
   hosts/scheduler_job.cpp
-  hosts/scheduler_options.cpp
-  hosts/ssh_launch.cpp)
+  hosts/scheduler_options.cpp)

@@ -11,7 +11,6 @@
 #include "models/kernels/device/device.hpp"
 #include "runtime/cluster/control/head.hpp"
 #include "runtime/cluster/hosts/rendezvous.hpp"
-#include "runtime/cluster/hosts/ssh_launch.hpp"
 #include "runtime/os/setup_phase.hpp"
 #include "runtime/os/standard_streams.hpp"
 #include "runtime/os/subprocess.hpp"
@@ -57,6 +56,23 @@ std::vector<std::string> process_names(const std::vector<host_entry>& all) {
                        ? fmt::format("process {}", result.size())
                      : entry.name.empty() ? "the node process on the head"
                                           : "host " + entry.name);
+  return result;
+}
+
+/// Returns the command that starts `caps_runtime join` on a host. It expects an
+/// enrollment token on standard input.
+std::vector<std::string> ssh_command(const hosts_file& hosts,
+                                     const host_entry& host) {
+  auto result = hosts.ssh;
+  result.push_back(host.address.empty() ? host.name : host.address);
+  auto remote_command
+    = fmt::format("{} join {} --trust --once --token-file - --keep-identity",
+                  shell_quote(hosts.program), shell_quote(hosts.listen.text()));
+  if (host.threads > 0)
+    remote_command += fmt::format(" --threads {}", host.threads);
+  if (!hosts.remote_identity.empty())
+    remote_command += " --identity " + shell_quote(hosts.remote_identity);
+  result.push_back(remote_command);
   return result;
 }
 
@@ -135,7 +151,7 @@ public:
   placement gather() {
     print_diagnostic("head listening on {}\n",
                      endpoint{hosts_.listen.host, head_port_}.text());
-    if (hosts_.launch == hosts_file::launch_kind::ssh)
+    if (hosts_.launches_over_ssh)
       ssh_.start();
     if (hosts_.term.announce)
       hosts_.term.announce({reachable_name(hosts_.listen.host), head_port_});

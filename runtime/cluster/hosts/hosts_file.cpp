@@ -120,7 +120,7 @@ void read_ssh(const toml::node& value, hosts_file& result) {
   auto table = value.as_table();
   if (table == nullptr)
     fail_at(value, "ssh: expected a table");
-  if (result.launch != hosts_file::launch_kind::ssh)
+  if (!result.launches_over_ssh)
     fail_at(value, "ssh: requires launch = \"ssh\"");
   known_keys in{*table};
   if (auto command = in.take("command"))
@@ -303,7 +303,7 @@ hosts_file read_hosts_file(const std::filesystem::path& file) {
     if (text_of(*value, "launch") != "ssh")
       fail_at(*value,
               fmt::format("launch: expected \"ssh\", found {}", found(*value)));
-    result.launch = hosts_file::launch_kind::ssh;
+    result.launches_over_ssh = true;
   }
   if (auto value = keys.take("ssh"))
     read_ssh(*value, result);

@@ -66,14 +66,8 @@ struct hosts_file {
   /// a host; otherwise empty.
   std::string late_hosts_key;
 
-  /// How `join` is started on the hosts.
-  enum class launch_kind : uint8_t {
-    /// The head only waits for the hosts to join.
-    none,
-    /// The head starts it over ssh.
-    ssh,
-  };
-  launch_kind launch = launch_kind::none;
+  /// Whether the head starts `join` on the hosts, instead of only waiting.
+  bool launches_over_ssh = false;
   /// The ssh command, without the destination.
   std::vector<std::string> ssh{"ssh", "-o", "BatchMode=yes"};
   /// Path of this program on the hosts.
