@@ -16,7 +16,6 @@
 
 #include <chrono>
 #include <cstdio>
-#include <cstdlib>
 #include <thread>
 
 namespace caps {
@@ -25,24 +24,15 @@ namespace fs = std::filesystem;
 
 namespace {
 
-std::string system_name() {
-  auto result = local_host_name();
-  return result.empty() ? "head" : result;
-}
-
-/// Returns the default identity directory.
-fs::path default_identity() {
-  if (auto config = std::getenv("XDG_CONFIG_HOME");
-      config != nullptr && *config != '\0')
-    return fs::path{config} / "caps" / "identity";
-  if (auto home = std::getenv("HOME"); home != nullptr && *home != '\0')
-    return fs::path{home} / ".config" / "caps" / "identity";
+fs::path identity_or_default(const fs::path& identity) {
+  if (!identity.empty())
+    return identity;
+  if (auto config = environment_variable("XDG_CONFIG_HOME"))
+    return fs::path{*config} / "caps" / "identity";
+  if (auto home = environment_variable("HOME"))
+    return fs::path{*home} / ".config" / "caps" / "identity";
   throw input_error(
     "--identity is required: neither XDG_CONFIG_HOME nor HOME is set");
-}
-
-fs::path identity_or_default(const fs::path& identity) {
-  return identity.empty() ? default_identity() : identity;
 }
 
 /// Serves runs in a scheduler job. The job's first host is reserved for the
@@ -120,7 +110,9 @@ nlohmann::json query_cluster_status(const std::string& head,
 }
 
 void init_cluster(const fs::path& folder, const std::string& host_name) {
-  auto name = host_name.empty() ? system_name() : host_name;
+  auto name = host_name.empty() ? local_host_name() : host_name;
+  if (name.empty())
+    name = "head";
   make_cluster(folder, name);
   print("{}: created a cluster with head {}; this directory contains private "
         "keys, keep it secret\n",

@@ -78,6 +78,17 @@ private:
   std::set<std::string> known_keys_;
 };
 
+/// Reads the keys that the head and each [[host]] have in common.
+void read_resources(known_keys& in, host_entry& result) {
+  if (auto nodes = in.take("nodes"))
+    read_nodes(*nodes, result);
+  if (auto threads = in.take("threads"))
+    result.threads
+      = static_cast<size_t>(number_of(*threads, "threads", 1, 1024));
+  if (auto gpus = in.take("gpus"))
+    result.gpus = static_cast<size_t>(number_of(*gpus, "gpus", 0, 1024));
+}
+
 host_entry read_host(const toml::table& host_table) {
   known_keys in{host_table};
   host_entry result;
@@ -93,13 +104,7 @@ host_entry read_host(const toml::table& host_table) {
   }
   if (auto address = in.take("address"))
     result.address = text_of(*address, "address");
-  if (auto nodes = in.take("nodes"))
-    read_nodes(*nodes, result);
-  if (auto threads = in.take("threads"))
-    result.threads
-      = static_cast<size_t>(number_of(*threads, "threads", 1, 1024));
-  if (auto gpus = in.take("gpus"))
-    result.gpus = static_cast<size_t>(number_of(*gpus, "gpus", 0, 1024));
+  read_resources(in, result);
   in.finish();
   return result;
 }
@@ -290,13 +295,7 @@ hosts_file read_hosts_file(const std::filesystem::path& file) {
     }
   }
   result.head->place = file.string();
-  if (auto value = keys.take("nodes"))
-    read_nodes(*value, *result.head);
-  if (auto value = keys.take("threads"))
-    result.head->threads
-      = static_cast<size_t>(number_of(*value, "threads", 1, 1024));
-  if (auto value = keys.take("gpus"))
-    result.head->gpus = static_cast<size_t>(number_of(*value, "gpus", 0, 1024));
+  read_resources(keys, *result.head);
   if (result.head->count == 0)
     result.head.reset();
   if (auto value = keys.take("launch")) {

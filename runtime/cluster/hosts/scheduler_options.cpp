@@ -13,15 +13,6 @@
 
 namespace caps {
 
-namespace {
-
-std::string scheduler_host_name() {
-  auto name = environment_variable("HOSTNAME");
-  return name ? *name : local_host_name();
-}
-
-} // namespace
-
 std::optional<job> job_of(const scheduler_options& options,
                           bool has_explicit_hosts) {
   auto count = int{options.slurm} + int{!options.mpi.empty()}
@@ -36,12 +27,12 @@ std::optional<job> job_of(const scheduler_options& options,
   if (count > 1 || has_explicit_hosts)
     throw input_error("--slurm, --mpi, --kubernetes, --hosts and a head "
                       "address are mutually exclusive; specify only one");
+  auto host = environment_variable("HOSTNAME").value_or(local_host_name());
   auto result
     = options.slurm ? slurm_job(environment_variable)
       : options.kubernetes
-        ? kubernetes_job(canonical_host_name(scheduler_host_name()),
-                         *options.kubernetes)
-        : mpi_job(options.mpi, environment_variable, scheduler_host_name());
+        ? kubernetes_job(canonical_host_name(host), *options.kubernetes)
+        : mpi_job(options.mpi, environment_variable, host);
   if (options.head_port != 0)
     result.head.port = options.head_port;
   if (options.threads > 0)
