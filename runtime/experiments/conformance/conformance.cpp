@@ -137,9 +137,11 @@ struct final_position {
 /// scenario, runs it in a child process, and reports a verdict.
 class checker {
 public:
-  checker(const conformance_options& options, const components& registry,
+  checker(const protocol_test_options& options, const components& registry,
+          output_directory& results,
           const std::function<void(conformance_check)>& on_result)
-    : options_(options), registry_(registry), on_result_(on_result) {}
+    : options_(options), registry_(registry), results_(results),
+      on_result_(on_result) {}
 
   void run() {
     // Reject invalid settings before the first run.
@@ -237,13 +239,13 @@ private:
     normalize_scenario(loaded);
     auto& scenario = loaded.scenario;
     scenario.name = name;
-    auto file = options_.folder / (name + ".toml");
+    auto file = results_.path() / (name + ".toml");
     auto out = threads > 1 ? fmt::format("{}-{}-threads", name, threads) : name;
-    options_.claim({name + ".toml", name + ".stderr", out});
+    results_.claim({name + ".toml", name + ".stderr", out});
     write_file(file, to_toml(scenario));
     run_options run;
     run.scenario = file;
-    run.out = options_.folder / out;
+    run.out = results_.path() / out;
     run.force = true;
     run.quiet = true;
     run.threads = threads;
@@ -254,9 +256,9 @@ private:
                                shell_quote(run.out.string()), threads);
     if (processes > 1)
       command += fmt::format(" --processes {}", processes);
-    auto end = run_isolated(
-      [&] { return run_scenario(run, built_in_components()); },
-      options_.folder / (name + ".stderr"), length * options_.limit);
+    auto end
+      = run_isolated([&] { return run_scenario(run, built_in_components()); },
+                     results_.path() / (name + ".stderr"), length * limit_);
     return {file, run.out, command, end};
   }
 
@@ -639,11 +641,10 @@ private:
       return;
     auto path = outcome.folder / "run.caps";
     auto events = recording_file{path}.last();
-    options_.claim({"resume-check.stderr"});
+    results_.claim({"resume-check.stderr"});
     for (auto at : {events / 4, events / 2, 3 * events / 4}) {
-      auto end
-        = run_isolated([&] { return verify(path, at); },
-                       options_.folder / "resume-check.stderr", options_.limit);
+      auto end = run_isolated([&] { return verify(path, at); },
+                              results_.path() / "resume-check.stderr", limit_);
       if (end.exited_normally && end.code == exit_code::bad_input) {
         skip(check, end.text);
         return;
@@ -692,14 +693,14 @@ private:
       return;
     fork_options branch;
     branch.recording = parent.folder / "run.caps";
-    branch.out = options_.folder / "fork";
+    branch.out = results_.path() / "fork";
     branch.force = true;
     branch.quiet = true;
     branch.threads = 1;
     auto trusting = registry_;
     trusting.policy = trust_all; // the recording is the suite's own
     auto events = recording_file{branch.recording}.last();
-    options_.claim({"fork", "fork.stderr"});
+    results_.claim({"fork", "fork.stderr"});
     for (auto at : {events / 4, events / 2, 3 * events / 4}) {
       branch.at = std::to_string(at);
       auto command = fmt::format(
@@ -708,14 +709,14 @@ private:
         parent.command, shell_quote(parent.folder.string()), at,
         shell_quote(branch.out.string()));
       auto end = run_isolated([&] { return fork_run(branch, trusting); },
-                              options_.folder / "fork.stderr", options_.limit);
+                              results_.path() / "fork.stderr", limit_);
       auto has_ended = end.exited_normally && end.code == exit_code::success;
       if (has_ended && fingerprint(branch.out) == fingerprint(parent.folder))
         continue;
       // A replay finds the first node that behaves differently.
       auto cause
         = run_isolated([&] { return verify(branch.recording, std::nullopt); },
-                       options_.folder / "fork.stderr", options_.limit);
+                       results_.path() / "fork.stderr", limit_);
       if (cause.code != exit_code::success)
         return fail(check, cause.text, command);
       return fail(
@@ -729,9 +730,12 @@ private:
     pass(check, "forks at 25%, 50% and 75% end like their parent");
   }
 
-  const conformance_options& options_;
+  const protocol_test_options& options_;
   const components& registry_;
+  output_directory& results_;
   const std::function<void(conformance_check)>& on_result_;
+  /// Wall-clock time limit per run.
+  std::chrono::seconds limit_{options_.timeout_seconds};
   size_t nodes_ = 0;
   bool counts_rounds_ = false;
   int64_t steps_ = 0;
@@ -748,7 +752,7 @@ private:
 
 } // namespace
 
-loaded_scenario conformance_scenario(const conformance_options& options,
+loaded_scenario conformance_scenario(const protocol_test_options& options,
                                      const components& registry) {
   auto key = names_python_protocol(options.protocol) ? "python" : "name";
   setting_list all{
@@ -763,9 +767,10 @@ loaded_scenario conformance_scenario(const conformance_options& options,
 }
 
 void check_conformance(
-  const conformance_options& options, const components& registry,
+  const protocol_test_options& options, const components& registry,
+  output_directory& results,
   const std::function<void(conformance_check)>& on_result) {
-  checker{options, registry, on_result}.run();
+  checker{options, registry, results, on_result}.run();
 }
 
 } // namespace caps

@@ -19,38 +19,27 @@
 
 #include <algorithm>
 #include <sstream>
+#include <utility>
 
 namespace caps {
 
 namespace {
 
-std::string_view json_word(verdict result) {
-  switch (result) {
-    case verdict::passed:
-      return "passed";
-    case verdict::failed:
-      return "failed";
-    case verdict::not_checked:
-      return "not_checked";
-  }
-  return "?";
-}
+/// How a `verdict` is spelled in the JSON and in the text output.
+struct verdict_words {
+  std::string_view json;
+  std::string_view text;
+};
 
-std::string_view word(verdict result) {
-  switch (result) {
-    case verdict::passed:
-      return "pass";
-    case verdict::failed:
-      return "FAIL";
-    case verdict::not_checked:
-      return "-";
-  }
-  return "?";
+verdict_words words_for(verdict result) {
+  constexpr verdict_words all[]{
+    {"passed", "pass"}, {"failed", "FAIL"}, {"not_checked", "-"}};
+  return all[std::to_underlying(result)];
 }
 
 /// Selects the CPU kernels before the first run. Selecting them may re-execute
 /// the process, so a child process that did it would restart the whole command.
-void select_kernels(const conformance_options& options,
+void select_kernels(const protocol_test_options& options,
                     const components& registry) {
   if (!options.scenario.empty())
     return select_kernels_for(conformance_scenario(options, registry).scenario);
@@ -107,10 +96,6 @@ exit_code test_protocol(const protocol_test_options& options,
                         const components& registry) {
   reject_settings(options.settings, {"protocol.name", "protocol.python"},
                   "use --protocol");
-  conformance_options conformance_settings;
-  conformance_settings.protocol = options.protocol;
-  conformance_settings.scenario = options.scenario;
-  conformance_settings.settings = options.settings;
   auto name = options.protocol;
   if (name.empty() || name.ends_with(".py"))
     throw input_error("name the protocol to test: --protocol NAME, or "
@@ -119,28 +104,23 @@ exit_code test_protocol(const protocol_test_options& options,
     registry.protocols->at(name); // throws if the name is unknown
   else
     name.erase(0, name.rfind(':') + 1);
-  select_kernels(conformance_settings, registry);
+  select_kernels(options, registry);
   output_directory results{options.out.empty()
                              ? default_output_directory("test-protocol-" + name)
                              : options.out,
                            options.force};
-  conformance_settings.folder = results.path();
-  conformance_settings.claim
-    = [&](const std::vector<std::string>& names) { results.claim(names); };
-  conformance_settings.limit = std::chrono::seconds{options.timeout_seconds};
 
   stopwatch elapsed;
   if (!options.json)
     print("{}: scenarios and results in {}\n\n{:<31}{:<7}{}\n",
-          options.protocol, conformance_settings.folder.string(), "check", "",
-          "found");
+          options.protocol, results.path().string(), "check", "", "found");
   failure_list failures;
   auto checks = json_object::array();
   check_conformance(
-    conformance_settings, registry, [&](const conformance_check& check) {
+    options, registry, results, [&](const conformance_check& check) {
       auto failed = check.result == verdict::failed;
       checks.push_back({{"name", check.name},
-                        {"result", json_word(check.result)},
+                        {"result", words_for(check.result).json},
                         {"found", check.finding},
                         {"command", failed ? json_object(check.command)
                                            : json_object(nullptr)}});
@@ -149,13 +129,13 @@ exit_code test_protocol(const protocol_test_options& options,
                           : check.finding.substr(0, check.finding.find('\n'));
       if (options.json)
         return;
-      print("{:<31}{:<7}{}\n", check.name, word(check.result), found);
+      print("{:<31}{:<7}{}\n", check.name, words_for(check.result).text, found);
       std::fflush(stdout);
     });
   auto code = failures.count() == 0 ? exit_code::success : exit_code::failure;
   if (options.json) {
     print_json({{"protocol", options.protocol},
-                {"folder", conformance_settings.folder.string()},
+                {"folder", results.path().string()},
                 {"checks", checks},
                 {"failed", failures.count()},
                 {"wall_seconds", elapsed.seconds()}});
