@@ -95,9 +95,7 @@ struct conformance_run_outcome {
   std::string command;
   isolated_exit_status end;
 
-  bool succeeded() const {
-    return end.exited_normally && end.code == exit_code::success;
-  }
+  bool succeeded() const { return end.code == exit_code::success; }
 
   bool is_deadlock() const {
     return end.text.starts_with("the run is deadlocked");
@@ -288,8 +286,7 @@ private:
   /// Whether the run ended with a diagnosed timeout or node loss rather than a
   /// deadlock.
   static bool aborted_cleanly(const conformance_run_outcome& outcome) {
-    return outcome.end.exited_normally && outcome.end.code == exit_code::lost
-           && !outcome.is_deadlock();
+    return outcome.end.code == exit_code::lost && !outcome.is_deadlock();
   }
 
   /// Checks that a run with these settings succeeds or, if `may_abort`, at
@@ -302,8 +299,7 @@ private:
     auto outcome = run(name, extra_settings);
     if (may_abort && aborted_cleanly(outcome))
       pass(check, "aborts cleanly: " + outcome.end.text);
-    else if (may_abort && outcome.end.exited_normally
-             && outcome.end.code == exit_code::bad_input)
+    else if (may_abort && outcome.end.code == exit_code::bad_input)
       skip(check, outcome.end.text); // as with a compressor on one-way edges
     else if (succeeded(check, outcome, advice))
       pass(check, fmt::format("{:.0f} steps, {:.2f} s of simulated time",
@@ -320,11 +316,9 @@ private:
     auto factory
       = components.protocols->at(entry_point_name(options_.protocol)).factory();
     auto problem = check_option_schema(*factory);
-    if (problem.text.empty()) {
-      pass("options",
-           fmt::format("{} documented and bounded", problem.options));
-      return;
-    }
+    if (problem.text.empty())
+      return pass("options",
+                  fmt::format("{} documented and bounded", problem.options));
     fail("options", problem.text,
          is_python
            ? "caps_runtime test-protocol " + shell_quote(options_.protocol)
@@ -423,10 +417,8 @@ private:
     auto two = run("same", jitter_settings, 2);
     if (!succeeded(check, two))
       return;
-    if (fingerprint(one.folder) == fingerprint(two.folder)) {
-      pass(check, "parameters and metrics are identical");
-      return;
-    }
+    if (fingerprint(one.folder) == fingerprint(two.folder))
+      return pass(check, "parameters and metrics are identical");
     fail(check,
          fmt::format("Two runs with the same seed end with different "
                      "parameters or metrics.\n{}",
@@ -645,18 +637,15 @@ private:
     for (auto at : {events / 4, events / 2, 3 * events / 4}) {
       auto end = run_isolated([&] { return verify(path, at); },
                               results_.path() / "resume-check.stderr", limit_);
-      if (end.exited_normally && end.code == exit_code::bad_input) {
-        skip(check, end.text);
-        return;
-      }
-      if (!end.exited_normally || end.code != exit_code::success) {
-        fail(check, end.text,
-             fmt::format("{} && caps_runtime replay {} --verify --resume-at "
-                         "{}{}",
-                         outcome.command, shell_quote(path.string()), at,
-                         plugin_option()));
-        return;
-      }
+      if (end.code == exit_code::bad_input)
+        return skip(check, end.text);
+      if (end.code != exit_code::success)
+        return fail(
+          check, end.text,
+          fmt::format("{} && caps_runtime replay {} --verify --resume-at "
+                      "{}{}",
+                      outcome.command, shell_quote(path.string()), at,
+                      plugin_option()));
     }
     pass(check,
          fmt::format(
@@ -710,7 +699,7 @@ private:
         shell_quote(branch.out.string()));
       auto end = run_isolated([&] { return fork_run(branch, trusting); },
                               results_.path() / "fork.stderr", limit_);
-      auto has_ended = end.exited_normally && end.code == exit_code::success;
+      auto has_ended = end.code == exit_code::success;
       if (has_ended && fingerprint(branch.out) == fingerprint(parent.folder))
         continue;
       // A replay finds the first node that behaves differently.

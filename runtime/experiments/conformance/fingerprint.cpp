@@ -7,9 +7,6 @@
 #include "messages/base/csv_records.hpp"
 #include "messages/base/files.hpp"
 
-#include <algorithm>
-#include <vector>
-
 namespace caps {
 
 namespace {
@@ -29,12 +26,8 @@ std::string without_wall_time(const std::filesystem::path& file) {
 } // namespace
 
 std::string fingerprint(const std::filesystem::path& folder) {
-  std::vector<std::filesystem::path> files;
-  for (const auto& entry : std::filesystem::directory_iterator{folder})
-    files.push_back(entry.path());
-  std::ranges::sort(files);
   std::string result;
-  for (const auto& file : files) {
+  for (const auto& file : folder_entries(folder)) {
     auto name = file.filename().string();
     if (name == "metrics.csv")
       result += without_wall_time(file);

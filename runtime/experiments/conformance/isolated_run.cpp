@@ -8,7 +8,7 @@
 #include "messages/base/files.hpp"
 #include "messages/base/line_wrap.hpp"
 #include "messages/base/safe_paths.hpp"
-#include "runtime/os/standard_streams.hpp"
+#include "runtime/os/program_exit.hpp"
 #include "runtime/os/this_process.hpp"
 
 #include <fmt/format.h>
@@ -43,16 +43,8 @@ void redirect(int opened, int to) {
   die_with_parent();
   redirect(open("/dev/null", O_WRONLY), STDOUT_FILENO);
   redirect(create_file(messages), STDERR_FILENO);
-  auto code = exit_code::failure;
-  try {
-    code = f();
-  } catch (const std::exception& e) {
-    print_diagnostic("error: {}\n", message_of(e));
-    if (auto own = dynamic_cast<const error*>(&e))
-      code = own->code();
-  }
-  std::fflush(nullptr);
-  _exit(static_cast<int>(code)); // skip the destructors of the parent's globals
+  // Skip the destructors of the parent's globals.
+  exit_immediately(run_guarded_main(f));
 }
 
 /// Returns the last error, or else the last line.
@@ -81,7 +73,7 @@ isolated_exit_status run_isolated(const std::function<exit_code()>& f,
     if (std::chrono::steady_clock::now() > deadline) {
       kill(-child, SIGKILL);
       waitpid(child, &status, 0);
-      return {false, exit_code::failure,
+      return {exit_code::failure,
               fmt::format("timed out after {:.0f} s; check that the nodes "
                           "count their steps with finish_step(), or if the "
                           "protocol is only slow, raise --timeout",
@@ -90,11 +82,10 @@ isolated_exit_status run_isolated(const std::function<exit_code()>& f,
     std::this_thread::sleep_for(poll_interval);
   }
   if (WIFSIGNALED(status))
-    return {false, exit_code::failure,
+    return {exit_code::failure,
             fmt::format("killed by signal {} ({})", WTERMSIG(status),
                         strsignal(WTERMSIG(status)))};
-  return {true, static_cast<exit_code>(WEXITSTATUS(status)),
-          last_error(messages)};
+  return {static_cast<exit_code>(WEXITSTATUS(status)), last_error(messages)};
 }
 
 } // namespace caps

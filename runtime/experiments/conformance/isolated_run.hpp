@@ -13,9 +13,7 @@ namespace caps {
 
 /// The exit status of a function run by `run_isolated`.
 struct isolated_exit_status {
-  /// False if the process was killed by a signal or timed out.
-  bool exited_normally = false;
-  /// Valid only if `exited_normally`.
+  /// `failure` if the process was killed by a signal or timed out.
   exit_code code = exit_code::failure;
   /// The last error on standard error, or the reason for termination.
   std::string text;
