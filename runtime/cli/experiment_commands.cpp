@@ -5,7 +5,7 @@
 #include "runtime/cli/shared_flags.hpp"
 #include "runtime/experiments/analysis/compare_topologies.hpp"
 #include "runtime/experiments/calibration/calibrate_run.hpp"
-#include "runtime/experiments/chaos/run_chaos.hpp"
+#include "runtime/experiments/chaos/chaos.hpp"
 #include "runtime/experiments/conformance/test_protocol.hpp"
 #include "runtime/experiments/scaffold/copy_examples.hpp"
 #include "runtime/experiments/scaffold/new_protocol.hpp"
@@ -123,7 +123,7 @@ void declare_examples(CLI::App& app, copy_examples_options& options) {
     ->type_name("PATH");
 }
 
-void declare_chaos(CLI::App& app, chaos_test_options& options) {
+void declare_chaos(CLI::App& app, chaos_options& options) {
   app.add_option("scenario", options.scenario, "Scenario file (TOML)")
     ->transform(local_or_installed)
     ->required()

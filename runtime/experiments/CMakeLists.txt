@@ -31,7 +31,6 @@ caps_sources(runtime GROUP analysis
   analysis/recording_tools.cpp
   analysis/replay_branches.cpp
   analysis/replay_channel.cpp
-  chaos/run_chaos.cpp
   conformance/test_protocol.cpp
   study/run_trial.cpp
   study/study_queries.cpp

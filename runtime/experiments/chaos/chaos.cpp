@@ -9,9 +9,17 @@
 #include "runtime/engine/planning/communication_setup.hpp"
 #include "runtime/engine/planning/program_plan.hpp"
 #include "runtime/experiments/chaos/fault_sampler.hpp"
+#include "runtime/experiments/chaos/invariant_checks.hpp"
+#include "runtime/os/interrupt.hpp"
 #include "runtime/os/jobs.hpp"
+#include "runtime/os/standard_streams.hpp"
+#include "runtime/os/subprocess.hpp"
+#include "runtime/recording/replay/kernel_selection.hpp"
+#include "runtime/reporting/outputs/json_output.hpp"
+#include "runtime/reporting/outputs/stopwatch.hpp"
 #include "runtime/run/resource_estimate.hpp"
 #include "runtime/scenario/overrides.hpp"
+#include "runtime/scenario/reader.hpp"
 #include "runtime/scenario/writer.hpp"
 
 #include <fmt/format.h>
@@ -19,8 +27,11 @@
 #include <toml++/toml.h>
 
 #include <algorithm>
+#include <map>
 #include <mutex>
 #include <sstream>
+
+#include <unistd.h>
 
 namespace caps {
 
@@ -95,13 +106,71 @@ std::string chaos_scenario_text(scenario& scenario, const used_settings& used) {
   return text.str();
 }
 
-/// Implements `chaos`. The constructor runs the baseline without faults, which
+/// A run that violated an invariant.
+struct chaos_failure {
+  uint64_t seed = 0;
+  /// One-line description of the violation.
+  std::string violation;
+  /// The shrunk set of faults that still causes a violation, as 1-based indices
+  /// and as TOML inline tables.
+  std::vector<int64_t> faults;
+  std::vector<std::string> texts;
+};
+
+/// The aggregated results of all runs so far.
+struct chaos_summary {
+  int64_t runs = 0;
+  /// Runs that aborted cleanly because nodes were lost.
+  int64_t aborted = 0;
+  /// The aborted run with the lowest seed, and its error message.
+  struct {
+    uint64_t seed = 0;
+    std::string text;
+  } first_aborted;
+  /// Changes of membership (views) and handled events, summed over the runs.
+  int64_t views = 0;
+  int64_t events = 0;
+  /// Number of injected faults by kind.
+  std::map<std::string, int64_t> faults;
+  /// Sorted by seed.
+  std::vector<chaos_failure> failures;
+};
+
+/// Shows the progress of a chaos test on a terminal.
+class chaos_progress {
+public:
+  explicit chaos_progress(bool shown)
+    : visible_(shown && isatty(STDERR_FILENO) != 0) {}
+
+  ~chaos_progress() {
+    if (visible_)
+      print_diagnostic("\r\x1b[K");
+  }
+
+  chaos_progress(const chaos_progress&) = delete;
+  chaos_progress& operator=(const chaos_progress&) = delete;
+
+  void show(const chaos_summary& summary, int64_t runs) {
+    if (!visible_ || time_.seconds() < due_)
+      return;
+    due_ = time_.seconds() + 0.2;
+    print_diagnostic("\r\x1b[K{} of {} runs, {} failed", summary.runs, runs,
+                     summary.failures.size());
+  }
+
+private:
+  bool visible_;
+  stopwatch time_;
+  double due_ = 0;
+};
+
+/// Runs all seeds. The constructor runs the baseline without faults, which
 /// gives the time span for faults and the limits for all other runs.
 class chaos_runner {
 public:
   chaos_runner(const chaos_options& options, const components& registry,
-               const std::function<void(const chaos_summary&)>& on_progress)
-    : options_(options), registry_(registry), on_progress_(on_progress) {
+               chaos_progress& progress)
+    : options_(options), registry_(registry), progress_(progress) {
     reject_replaced_settings(options.settings);
     auto loaded = load_scenario(options.scenario, options.settings, registry);
     reject_launched_program(loaded, "chaos must train its own test problem; "
@@ -137,9 +206,8 @@ public:
       deadline_ = to_text(result.duration / deadlines);
   }
 
-  chaos_summary run() {
-    run_jobs(static_cast<size_t>(options_.runs), options_.jobs,
-             options_.interrupted,
+  chaos_summary run_all(const std::atomic<bool>& interrupted) {
+    run_jobs(static_cast<size_t>(options_.runs), options_.jobs, &interrupted,
              [this](size_t i) { run(options_.first_seed + i); });
     std::ranges::sort(summary_.failures, {}, &chaos_failure::seed);
     return summary_;
@@ -229,12 +297,12 @@ private:
     }
     if (failure)
       summary_.failures.push_back(std::move(*failure));
-    on_progress_(summary_);
+    progress_.show(summary_, options_.runs);
   }
 
   const chaos_options& options_;
   const components& registry_;
-  const std::function<void(const chaos_summary&)>& on_progress_;
+  chaos_progress& progress_;
   std::string text_;
   fault_targets targets_;
   chaos_limits limits_;
@@ -244,12 +312,80 @@ private:
   chaos_summary summary_;
 };
 
+/// Returns a command line that reproduces the failure.
+std::string command_of(const chaos_options& options,
+                       const chaos_failure& failure) {
+  auto result
+    = fmt::format("caps_runtime chaos {} --first-seed {} --runs 1 --faults {}",
+                  shell_quote(options.scenario.string()), failure.seed,
+                  fmt::join(failure.faults, ","));
+  for (const auto& setting : options.settings)
+    result += fmt::format(" --set {}", shell_quote(setting));
+  for (const auto& plugin : options.plugins)
+    result += fmt::format(" --plugin {}", shell_quote(plugin.string()));
+  return result;
+}
+
+json_object json_of(const chaos_options& options, const chaos_summary& summary,
+                    double seconds) {
+  auto failures = json_object::array();
+  for (const auto& failure : summary.failures)
+    failures.push_back({{"seed", failure.seed},
+                        {"broken", failure.violation},
+                        {"faults", failure.texts},
+                        {"command", command_of(options, failure)}});
+  return {{"scenario", options.scenario.string()},
+          {"runs", summary.runs},
+          {"gave_up", summary.aborted},
+          {"first_gave_up", summary.first_aborted.text},
+          {"views", summary.views},
+          {"events", summary.events},
+          {"faults", summary.faults},
+          {"failures", failures},
+          {"wall_seconds", seconds}};
+}
+
+void print_chaos_summary(const chaos_options& options,
+                         const chaos_summary& summary, double seconds) {
+  for (const auto& failure : summary.failures) {
+    print("seed {}: {}\n", failure.seed, failure.violation);
+    for (const auto& fault : failure.texts)
+      print("  {}\n", fault);
+    print_verbatim("  " + command_of(options, failure) + "\n\n");
+  }
+  if (summary.aborted > 0)
+    print("seed {} aborted: {}\n", summary.first_aborted.seed,
+          summary.first_aborted.text);
+  int64_t faults = 0;
+  for (const auto& [kind, count] : summary.faults)
+    faults += count;
+  print("{} runs: {} failed, {} aborted cleanly; {} faults, {} views, {} "
+        "events; {:.1f} s, {:.0f} runs per minute\n",
+        summary.runs, summary.failures.size(), summary.aborted, faults,
+        summary.views, summary.events, seconds,
+        60. * static_cast<double>(summary.runs) / seconds);
+}
+
 } // namespace
 
-chaos_summary
-chaos(const chaos_options& options, const components& registry,
-      const std::function<void(const chaos_summary&)>& on_progress) {
-  return chaos_runner{options, registry, on_progress}.run();
+exit_code run_chaos(const chaos_options& options, const components& registry) {
+  const auto& interrupted = watch_interrupts(true);
+  auto loaded = load_scenario(options.scenario, options.settings, registry);
+  select_kernels_for(loaded.scenario);
+  stopwatch elapsed;
+  chaos_summary totals;
+  {
+    chaos_progress progress{!options.json};
+    totals = chaos_runner{options, registry, progress}.run_all(interrupted);
+  }
+  if (options.json)
+    print_json(json_of(options, totals, elapsed.seconds()));
+  else
+    print_chaos_summary(options, totals, elapsed.seconds());
+  flush_standard_output();
+  if (!totals.failures.empty())
+    return exit_code::failure;
+  return interrupted ? exit_code::interrupted : exit_code::success;
 }
 
 } // namespace caps
