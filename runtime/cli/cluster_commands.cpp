@@ -67,23 +67,20 @@ exit_code status_command(const head_arguments& options) {
 }
 
 void add_identity_option(CLI::App& app, std::filesystem::path& identity) {
-  app
-    .add_option("--identity", identity,
-                "Directory with this host's certificate and key "
-                "[~/.config/caps/identity]")
-    ->type_name("PATH");
+  add_path_option(app, "--identity", identity,
+                  "Directory with this host's certificate and key "
+                  "[~/.config/caps/identity]");
 }
 
 void declare_cluster(CLI::App& app, cluster_arguments& options) {
   app.add_option("action", options.action, "Action to perform")
     ->required()
     ->check(CLI::IsMember({"init", "add", "revoke", "renew"}));
-  app
-    .add_option("subject", options.subject,
-                "New directory (init), host name (add, revoke), or address of "
-                "the head (renew; omit it on the head). A host whose "
-                "certificate has expired must enroll again")
-    ->type_name("PATH");
+  add_path_option(
+    app, "subject", options.subject,
+    "New directory (init), host name (add, revoke), or address of "
+    "the head (renew; omit it on the head). A host whose "
+    "certificate has expired must enroll again");
   add_identity_option(app, options.identity);
   app.add_option("--name", options.host_name,
                  "For init: name of this host [system host name]");
@@ -98,23 +95,17 @@ void add_policy_options(CLI::App& app, join_options& options) {
                             "Let the head read any file, run any code and see "
                             "this host's error messages");
   auto add = [&](const char* name, auto& value, const char* text) {
-    return app.add_option(name, value, text)
-      ->type_name("PATH")
-      ->excludes(trust);
+    return add_path_option(app, name, value, text)->excludes(trust);
   };
-  auto add_list = [&](const char* name, auto& values, const char* text) {
-    return add(name, values, text)
-      ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll)
-      ->allow_extra_args(false);
-  };
-  add_list("--allow-read", allowed.readable,
-           "Directory or file that runs may read, besides the current "
-           "directory and the standard datasets; repeatable")
+  repeatable(add("--allow-read", allowed.readable,
+                 "Directory or file that runs may read, besides the current "
+                 "directory and the standard datasets; repeatable"))
     ->check(CLI::ExistingPath);
-  add_list("--allow-code", allowed.code,
-           "Plugin, Python file or module (with :NAME, "
-           "only that entry point), or directory of such files, that runs may "
-           "execute; repeatable [none]");
+  repeatable(
+    add("--allow-code", allowed.code,
+        "Plugin, Python file or module (with :NAME, "
+        "only that entry point), or directory of such files, that runs may "
+        "execute; repeatable [none]"));
   add("--scenario", allowed.scenario,
       "Serve only runs of this scenario (TOML), with its files as they are now "
       "[any]");
@@ -140,12 +131,10 @@ void declare_join(CLI::App& app, join_options& options) {
     .add_option("--rendezvous", options.rendezvous,
                 "Follow the head elected in etcd: etcd://HOST:PORT,.../RUN")
     ->type_name("URL");
-  auto token
-    = app
-        .add_option("--token-file", options.token_file,
-                    "Enroll with the token from `cluster add` in this file (- "
-                    "for standard input); revokes the host's previous key")
-        ->type_name("PATH");
+  auto token = add_path_option(
+    app, "--token-file", options.token_file,
+    "Enroll with the token from `cluster add` in this file (- "
+    "for standard input); revokes the host's previous key");
   app
     .add_flag("--keep-identity", options.keep_identity,
               "Use the token only if this host has no identity yet")
@@ -156,16 +145,11 @@ void declare_join(CLI::App& app, join_options& options) {
                  "a free port [all addresses, a free port]");
   app.add_flag("--once", options.once,
                "Exit after one run, with its exit code");
-  app
-    .add_option("--recordings", options.recordings,
-                "Directory for recording parts until the head collects them "
-                "[current directory]")
-    ->check(CLI::ExistingDirectory)
-    ->type_name("PATH");
-  app
-    .add_option("--threads", options.threads,
-                "Compute threads per run [one per core]")
-    ->check(CLI::Range(1, 1024));
+  add_path_option(app, "--recordings", options.recordings,
+                  "Directory for recording parts until the head collects them "
+                  "[current directory]")
+    ->check(CLI::ExistingDirectory);
+  add_threads_option(app, options, "Compute threads per run [one per core]");
   add_policy_options(app, options);
   add_scheduler_options(app, options);
   app.add_flag_callback(
@@ -180,9 +164,7 @@ void declare_leave(CLI::App& app, head_arguments& options) {
 }
 
 void declare_status(CLI::App& app, head_arguments& options) {
-  app.add_option("head", options.head, "Address of the head: HOST[:PORT]")
-    ->required();
-  add_identity_option(app, options.identity);
+  declare_leave(app, options);
   add_json_option(app, options);
 }
 

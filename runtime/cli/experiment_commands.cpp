@@ -29,10 +29,8 @@ void declare_topology(CLI::App& app, topology_options& options) {
     app, options.settings,
     "Set a topology option, e.g. topology.degree=4; repeatable");
   app.add_option("--seed", options.seed, "Seed for random graphs [1]");
-  app
-    .add_option("--charts", options.charts,
-                "Write an SVG figure of each graph to this directory")
-    ->type_name("PATH");
+  add_path_option(app, "--charts", options.charts,
+                  "Write an SVG figure of each graph to this directory");
   add_json_option(app, options);
   app.callback([&options] {
     if (options.seed)
@@ -45,10 +43,8 @@ void declare_calibrate(CLI::App& app, calibrate_options& options) {
   app.get_option("recording")
     ->description(
       "Recording (run.caps), run directory, or CSV file of measured times");
-  app
-    .add_option("--out", options.out,
-                "Scenario file to write [only print the fitted values]")
-    ->type_name("PATH");
+  add_path_option(app, "--out", options.out,
+                  "Scenario file to write [only print the fitted values]");
   add_settings_option(app, options.settings,
                       "A known key of [network], which is then not fitted, "
                       "e.g. network.packet_loss=0.01; repeatable");
@@ -78,20 +74,16 @@ void declare_test_protocol(CLI::App& app, protocol_test_options& options) {
     ->type_name("PATH");
   app.add_option("--protocol", options.protocol,
                  "Name of the protocol to test, or module:Class");
-  app
-    .add_option(
-      "--scenario", options.scenario,
-      "A short scenario with your own task and nodes [a least-squares problem]")
-    ->transform(local_or_installed)
-    ->type_name("PATH");
+  add_path_option(
+    app, "--scenario", options.scenario,
+    "A short scenario with your own task and nodes [a least-squares problem]")
+    ->transform(local_or_installed);
   add_settings_option(app, options.settings,
                       "key=value for all checks, except those that set the key "
                       "themselves; repeatable");
-  app
-    .add_option("--out", options.out,
-                "Output directory for scenarios and results "
-                "[runs/test-protocol-<protocol>-<time>]")
-    ->type_name("PATH");
+  add_path_option(app, "--out", options.out,
+                  "Output directory for scenarios and results "
+                  "[runs/test-protocol-<protocol>-<time>]");
   add_force_option(app, options.force);
   app
     .add_option("--timeout", options.timeout_seconds,
@@ -114,22 +106,18 @@ void declare_new(CLI::App& app, new_protocol_options& options) {
               "A C++ role with its own messages, and a test")
     ->excludes("--python")
     ->excludes("--federated");
-  app.add_option("--out", options.out, "Directory to create [the name]")
-    ->type_name("PATH");
+  add_path_option(app, "--out", options.out, "Directory to create [the name]");
 }
 
 void declare_examples(CLI::App& app, copy_examples_options& options) {
-  app.add_option("--out", options.out, "Directory to create [scenarios]")
-    ->type_name("PATH");
+  add_path_option(app, "--out", options.out, "Directory to create [scenarios]");
 }
 
 void declare_chaos(CLI::App& app, chaos_options& options) {
-  app.add_option("scenario", options.scenario, "Scenario file (TOML)")
+  add_path_option(app, "scenario", options.scenario, "Scenario file (TOML)")
     ->transform(local_or_installed)
-    ->required()
-    ->type_name("PATH");
-  add_settings_option(app, options.settings,
-                      "Override a scenario key (key=value); repeatable");
+    ->required();
+  add_settings_option(app, options.settings);
   app
     .add_option("--runs", options.runs,
                 "Number of runs, each with different faults [1000]")

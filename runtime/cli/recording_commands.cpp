@@ -13,13 +13,10 @@ namespace {
 void declare_replay(CLI::App& app, replay_options& options) {
   add_recording_argument(app, "recording", options.recording);
   add_position_option(app, "--at", options.at, "Where to start", "start");
-  auto commands
-    = app
-        .add_option("--command", options.commands,
-                    "Debugger command, such as \"until staleness > 4\"; "
-                    "repeatable [read commands from standard input]")
-        ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll)
-        ->allow_extra_args(false);
+  auto commands = repeatable(
+    app.add_option("--command", options.commands,
+                   "Debugger command, such as \"until staleness > 4\"; "
+                   "repeatable [read commands from standard input]"));
   app.add_flag("--json", options.json, "Print each result as a JSON object");
   app.add_option("--time-limit", options.time_limit,
                  "Time limit per command [10min]");
@@ -55,11 +52,9 @@ void declare_check_recording(CLI::App& app, check_recording_options& options) {
 }
 
 void declare_merge(CLI::App& app, merge_options& options) {
-  app.add_option("part", options.parts, "Recording parts (part-N.caps)")
-    ->required()
-    ->type_name("PATH");
-  app.add_option("--out", options.out, "Output file [run.caps]")
-    ->type_name("PATH");
+  add_path_option(app, "part", options.parts, "Recording parts (part-N.caps)")
+    ->required();
+  add_path_option(app, "--out", options.out, "Output file [run.caps]");
   app.add_flag("--force", options.force, "Overwrite an existing file");
   add_json_option(app, options);
 }

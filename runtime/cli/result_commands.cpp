@@ -18,19 +18,15 @@ exit_code view_runs(const viewer_options& options, const components& registry) {
 }
 
 void declare_viewer(CLI::App& app, viewer_options& options) {
-  app
-    .add_option("runs", options.input_runs,
-                "Recordings (run.caps) or run directories, finished or in "
-                "progress [a small demo run]")
-    ->type_name("PATH");
+  add_path_option(app, "runs", options.input_runs,
+                  "Recordings (run.caps) or run directories, finished or in "
+                  "progress [a small demo run]");
   app.add_flag("--live", options.live,
                "Wait for runs that have not started; HOST:PORT follows the "
                "head of a cluster run");
-  app
-    .add_option("--identity", options.identity,
-                "When following a head: directory with this host's "
-                "certificate and key [~/.config/caps/identity]")
-    ->type_name("PATH");
+  add_path_option(app, "--identity", options.identity,
+                  "When following a head: directory with this host's "
+                  "certificate and key [~/.config/caps/identity]");
   app.add_option("--port", options.port,
                  "Port to listen on (loopback only) [a free port]");
   add_position_option(app, "--at", options.at, "Position to show first",
@@ -42,10 +38,9 @@ void declare_viewer(CLI::App& app, viewer_options& options) {
   add_consent_options(app, options);
   // The user looks at the browser, and would miss a question on the terminal.
   options.asks_before_code = false;
-  app
-    .add_option("--threads", options.threads,
-                "Compute threads for re-execution in the viewer [one per core]")
-    ->check(CLI::Range(1, 1024));
+  add_threads_option(
+    app, options,
+    "Compute threads for re-execution in the viewer [one per core]");
 }
 
 void declare_report_data(CLI::App& app, report_data_options& options) {
@@ -66,16 +61,12 @@ void declare_report_tensorboard(CLI::App& app,
 }
 
 void declare_evaluate(CLI::App& app, evaluate_options& options) {
-  app
-    .add_option("files", options.checkpoints,
-                "Safetensors files, or directories to search for them")
-    ->required()
-    ->type_name("PATH");
-  app
-    .add_option("--scenario", options.scenario,
-                "Scenario that defines the model and data [nearest "
-                "scenario.toml above each file]")
-    ->type_name("PATH");
+  add_path_option(app, "files", options.checkpoints,
+                  "Safetensors files, or directories to search for them")
+    ->required();
+  add_path_option(app, "--scenario", options.scenario,
+                  "Scenario that defines the model and data [nearest "
+                  "scenario.toml above each file]");
   app.add_option("--split", options.split, "Dataset split [test]")
     ->check(CLI::IsMember({"test", "validation", "train"}));
   app
@@ -92,18 +83,14 @@ void declare_evaluate(CLI::App& app, evaluate_options& options) {
 }
 
 void declare_landscape(CLI::App& app, landscape_options& options) {
-  app
-    .add_option("runs", options.input_runs,
-                "Run directories or recordings (run.caps); the plot is "
-                "centered on the first run's final weights")
-    ->required()
-    ->type_name("PATH");
-  app
-    .add_option(
-      "--out", options.out,
-      "Output directory; rows already computed there are reused [landscape/ in "
-      "the run directory, or in the current one for several runs]")
-    ->type_name("PATH");
+  add_path_option(app, "runs", options.input_runs,
+                  "Run directories or recordings (run.caps); the plot is "
+                  "centered on the first run's final weights")
+    ->required();
+  add_path_option(
+    app, "--out", options.out,
+    "Output directory; rows already computed there are reused [landscape/ in "
+    "the run directory, or in the current one for several runs]");
   app.add_flag("--force", options.force,
                "Start over if the output directory holds different results");
   app

@@ -40,10 +40,8 @@ void add_placement_options(CLI::App& app, placement_options& options) {
   // The help lists the remaining options under a heading of their own.
   std::string usual_heading = app.option_defaults()->get_group();
   app.option_defaults()->group(cluster_help_heading);
-  app
-    .add_option("--hosts", options.hosts,
-                "Hosts file (TOML) for a cluster run; uses the real clock")
-    ->type_name("PATH");
+  add_path_option(app, "--hosts", options.hosts,
+                  "Hosts file (TOML) for a cluster run; uses the real clock");
   app.add_flag("--head-only", options.head_only,
                "With --hosts: place no nodes on this host");
   add_scheduler_options(app, options);
@@ -65,18 +63,15 @@ void add_override_options(CLI::App& app, run_options& options) {
     .add_option("--record", options.record,
                 "Shorthand for --set recording.level=...")
     ->check(CLI::IsMember({"off", "metrics", "events", "payloads"}));
-  add_settings_option(app, options.settings,
-                      "Override a scenario key (key=value); repeatable");
+  add_settings_option(app, options.settings);
   add_placement_options(app, options);
   add_threads_option(app, options);
   app.callback([&options] { reject_conflicting_shorthands(options); });
 }
 
 void add_output_options(CLI::App& app, run_options& options) {
-  app
-    .add_option("--out", options.out,
-                "Output directory [runs/<scenario>-<time>]")
-    ->type_name("PATH");
+  add_path_option(app, "--out", options.out,
+                  "Output directory [runs/<scenario>-<time>]");
   add_force_option(app, options.force);
 }
 
@@ -95,9 +90,9 @@ exit_code run_command(const candidate_options& options,
 }
 
 void declare_run(CLI::App& app, candidate_options& options) {
-  app.add_option("--scenario", options.scenario, "Scenario file to run (TOML)")
-    ->transform(local_or_installed)
-    ->type_name("PATH");
+  add_path_option(app, "--scenario", options.scenario,
+                  "Scenario file to run (TOML)")
+    ->transform(local_or_installed);
   add_output_options(app, options);
   add_override_options(app, options);
   add_plugin_option(app, options);
@@ -124,12 +119,10 @@ void declare_run(CLI::App& app, candidate_options& options) {
 }
 
 void declare_launch(CLI::App& app, launch_options& options) {
-  app
-    .add_option("--scenario", options.scenario,
-                "Scenario file with the nodes, network and compute times")
+  add_path_option(app, "--scenario", options.scenario,
+                  "Scenario file with the nodes, network and compute times")
     ->transform(local_or_installed)
-    ->required()
-    ->type_name("PATH");
+    ->required();
   // Leave the script and its arguments unparsed. As values of a positional
   // option, CLI11 would split an argument such as "[30,60]" into a list.
   app.prefix_command();
@@ -150,8 +143,7 @@ void declare_launch(CLI::App& app, launch_options& options) {
                "Run a program that needs GPUs on the CPU");
   add_output_options(app, options);
   app.add_option("--seed", options.seed, "Shorthand for --set seed=N");
-  add_settings_option(app, options.settings,
-                      "Override a scenario key (key=value); repeatable");
+  add_settings_option(app, options.settings);
   add_threads_option(app, options);
   add_viewer_option(app, options);
   app.add_flag("--quiet", options.quiet,
@@ -164,10 +156,9 @@ void declare_launch(CLI::App& app, launch_options& options) {
 }
 
 void declare_check(CLI::App& app, run_options& options) {
-  app.add_option("scenario", options.scenario, "Scenario file (TOML)")
+  add_path_option(app, "scenario", options.scenario, "Scenario file (TOML)")
     ->transform(local_or_installed)
-    ->required()
-    ->type_name("PATH");
+    ->required();
   add_override_options(app, options);
   add_consent_options(app, options);
   add_json_option(app, options);
@@ -187,20 +178,16 @@ void declare_download(CLI::App& app, download_options& options) {
                 "Directory with the dataset's files (http, https or file URL) "
                 "[the official site]")
     ->type_name("URL");
-  app
-    .add_option("--sha256", options.checksums,
-                "Also accept a file with this checksum, such as a repacked "
-                "archive; repeatable")
-    ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll)
-    ->allow_extra_args(false);
+  repeatable(
+    app.add_option("--sha256", options.checksums,
+                   "Also accept a file with this checksum, such as a repacked "
+                   "archive; repeatable"));
 }
 
 void declare_resume(CLI::App& app, resume_options& options) {
-  app
-    .add_option("results", options.recording,
-                "Run directory, or the run.caps in it")
-    ->required()
-    ->type_name("PATH");
+  add_path_option(app, "results", options.recording,
+                  "Run directory, or the run.caps in it")
+    ->required();
   add_settings_option(app, options.settings,
                       "Extend the run, also a finished one (training.steps=N, "
                       "training.rounds=N or training.duration=TIME)");
@@ -226,18 +213,14 @@ void declare_fork(CLI::App& app, fork_options& options) {
     "[node], [devices], [optimizer], [protocol] or [lr_schedule] after the "
     "fork, or raise training.steps, training.rounds or training.duration; "
     "with --at start, also other keys (key=value); repeatable");
-  app
-    .add_option("--out", options.out,
-                "Output directory [runs/<scenario>-fork-<time>]")
-    ->type_name("PATH");
+  add_path_option(app, "--out", options.out,
+                  "Output directory [runs/<scenario>-fork-<time>]");
   add_consent_options(app, options);
   app.add_flag("--from-start", options.from_start,
                "Re-execute from the first event instead of the last run "
                "snapshot before the fork");
   // Hidden options, used by the debugger's `fork`.
-  app.add_option("--approved-code", options.approved_code)
-    ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll)
-    ->allow_extra_args(false)
+  repeatable(app.add_option("--approved-code", options.approved_code))
     ->group("");
   app.add_option("--outcome-fd", options.outcome_fd)->group("");
   add_force_option(app, options.force);

@@ -17,11 +17,15 @@ std::string local_or_installed(const std::string& path) {
            : path;
 }
 
+CLI::Option* repeatable(CLI::Option* option) {
+  return option->multi_option_policy(CLI::MultiOptionPolicy::TakeAll)
+    ->allow_extra_args(false);
+}
+
 void add_recording_argument(CLI::App& app, const std::string& name,
                             std::filesystem::path& result) {
-  app.add_option(name, result, "Recording (run.caps) or run directory")
+  add_path_option(app, name, result, "Recording (run.caps) or run directory")
     ->required()
-    ->type_name("PATH")
     ->transform([](const std::string& given) {
       std::error_code unknown;
       auto inside = std::filesystem::path{given} / "run.caps";
@@ -43,11 +47,7 @@ CLI::Option* add_position_option(CLI::App& app, const std::string& name,
 
 void add_settings_option(CLI::App& app, std::vector<std::string>& settings,
                          const std::string& text) {
-  // The option may be repeated, but takes one value each time. Otherwise it
-  // would also consume a positional argument that follows it.
-  app.add_option("--set", settings, text)
-    ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll)
-    ->allow_extra_args(false);
+  repeatable(app.add_option("--set", settings, text));
 }
 
 void add_force_option(CLI::App& app, bool& force) {
@@ -55,9 +55,9 @@ void add_force_option(CLI::App& app, bool& force) {
                "Overwrite earlier results in --out; other files are kept");
 }
 
-void add_threads_option(CLI::App& app, common_options& options) {
-  app
-    .add_option("--threads", options.threads, "Compute threads [one per core]")
+void add_threads_option(CLI::App& app, common_options& options,
+                        const std::string& text) {
+  app.add_option("--threads", options.threads, text)
     ->check(CLI::Range(1, 1024));
 }
 
@@ -66,12 +66,9 @@ void add_json_option(CLI::App& app, common_options& options) {
 }
 
 void add_plugin_option(CLI::App& app, common_options& options) {
-  app
-    .add_option("--plugin", options.plugins,
-                "Load components from a plugin (shared library); repeatable")
-    ->type_name("PATH")
-    ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll)
-    ->allow_extra_args(false);
+  repeatable(add_path_option(
+    app, "--plugin", options.plugins,
+    "Load components from a plugin (shared library); repeatable"));
 }
 
 void add_consent_options(CLI::App& app, common_options& options) {
@@ -85,15 +82,12 @@ void add_scheduler_options(CLI::App& app, scheduler_options& options) {
   app.add_flag(
     "--slurm", options.slurm,
     "Run on the hosts of the current Slurm job; the first is the head");
-  app
-    .add_option("--mpi", options.mpi,
-                "Run on the hosts in this MPI hostfile; the first is the head")
-    ->type_name("PATH");
-  app
-    .add_option("--cluster", options.cluster_folder,
-                "With a job scheduler: directory created by `cluster init`, "
-                "readable by all hosts [cluster]")
-    ->type_name("PATH");
+  add_path_option(
+    app, "--mpi", options.mpi,
+    "Run on the hosts in this MPI hostfile; the first is the head");
+  add_path_option(app, "--cluster", options.cluster_folder,
+                  "With a job scheduler: directory created by `cluster init`, "
+                  "readable by all hosts [cluster]");
   app
     .add_option(
       "--port", options.head_port,

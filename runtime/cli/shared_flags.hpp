@@ -18,6 +18,18 @@ namespace caps {
 /// returns `path`.
 std::string local_or_installed(const std::string& path);
 
+/// Adds an option or argument whose values are files or directories. The shell
+/// completions and the man page recognize it by its type name.
+template <class Value>
+CLI::Option* add_path_option(CLI::App& app, const std::string& name,
+                             Value& value, const std::string& text) {
+  return app.add_option(name, value, text)->type_name("PATH");
+}
+
+/// Lets `option` be repeated, with one value each time. Otherwise it would also
+/// consume a positional argument that follows it.
+CLI::Option* repeatable(CLI::Option* option);
+
 /// Adds a required argument that takes a recording or its run directory.
 void add_recording_argument(CLI::App& app, const std::string& name,
                             std::filesystem::path& result);
@@ -33,13 +45,16 @@ CLI::Option* add_position_option(CLI::App& app, const std::string& name,
 
 /// Adds `--set` with the help text `text`.
 void add_settings_option(CLI::App& app, std::vector<std::string>& settings,
-                         const std::string& text);
+                         const std::string& text
+                         = "Override a scenario key (key=value); repeatable");
 
 /// Adds `--force`, which overwrites the results in `--out`.
 void add_force_option(CLI::App& app, bool& force);
 
-/// Adds `--threads`.
-void add_threads_option(CLI::App& app, common_options& options);
+/// Adds `--threads` with the help text `text`.
+void add_threads_option(CLI::App& app, common_options& options,
+                        const std::string& text
+                        = "Compute threads [one per core]");
 
 /// Adds `--json`.
 void add_json_option(CLI::App& app, common_options& options);
