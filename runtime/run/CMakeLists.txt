@@ -14,6 +14,5 @@ caps_sources(runtime GROUP run
   part_merging.cpp
   validate_scenario.cpp
   resource_estimate.cpp
-  divergence_facts.cpp
   elected_run.cpp
   term_directory.cpp)

@@ -40,7 +40,6 @@
 #include "runtime/reporting/outputs/weight_files.hpp"
 #include "runtime/reporting/report/csv_reader.hpp"
 #include "runtime/reporting/timing/timing_run.hpp"
-#include "runtime/run/divergence_facts.hpp"
 #include "runtime/run/external_observer.hpp"
 #include "runtime/run/optional_outputs.hpp"
 #include "runtime/run/part_merging.hpp"
