@@ -42,8 +42,7 @@ public:
   /// @param memory receives the peak memory of other hosts
   /// @param metrics_port local port of the Prometheus endpoint
   run_end run(const std::filesystem::path& out, const run_services& services,
-              memory_meter& memory,
-              std::optional<uint16_t> metrics_port = std::nullopt);
+              memory_meter& memory, std::optional<uint16_t> metrics_port);
 
 private:
   const run_plan& plan_;

@@ -259,8 +259,8 @@ private:
           && std::ranges::count(parent.faults, fault) > 0)
         warn(fmt::format(
           "fault: the parent has already had the {} at {}, and it happens "
-          "again "
-          "at the fork point; list only the faults that are still to come",
+          "again at the fork point; list only the faults that are still to "
+          "come",
           to_string(fault.kind), time_text(fault.at.count())));
   }
 

@@ -195,8 +195,7 @@ std::vector<std::string> weight_file_names(const run_plan& plan) {
 class output_committer final : public run_observer {
 public:
   output_committer(output_directory& folder, const report_options& options)
-    : folder_(folder), resumes_(options.original != nullptr),
-      caught_up_(options.caught_up), on_training_(options.on_training) {}
+    : folder_(folder), options_(options) {}
 
   void watch(const recorder* recording) { recording_ = recording; }
 
@@ -204,7 +203,7 @@ public:
     match(
       event,
       [&](const run_started&) {
-        if (!resumes_)
+        if (options_.original == nullptr)
           mark_training();
       },
       [&](const run_resumed&) { mark_training(); },
@@ -219,7 +218,7 @@ public:
 
   /// Call after the run has ended and all output is written.
   void end(const run_end& end) {
-    if (!caught_up_)
+    if (!options_.caught_up)
       return;
     if (end.code == exit_code::interrupted && !has_caught_up())
       throw error(
@@ -240,21 +239,19 @@ public:
 private:
   void mark_training() {
     is_training_ = true;
-    if (!caught_up_)
+    if (!options_.caught_up)
       folder_.commit();
-    if (on_training_)
-      on_training_();
+    if (options_.on_training)
+      options_.on_training();
   }
 
   bool has_caught_up() const {
-    return is_training_ && caught_up_ && recording_ != nullptr
-           && caught_up_(recording_->written());
+    return is_training_ && options_.caught_up && recording_ != nullptr
+           && options_.caught_up(recording_->written());
   }
 
   output_directory& folder_;
-  bool resumes_;
-  std::function<bool(int64_t)> caught_up_;
-  std::function<void()> on_training_;
+  const report_options& options_;
   const recorder* recording_ = nullptr;
   /// Whether the nodes run, and any restored history has been reported.
   bool is_training_ = false;

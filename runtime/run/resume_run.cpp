@@ -59,14 +59,6 @@ std::vector<fs::path> part_files_in(const fs::path& folder) {
   return result;
 }
 
-/// Merges the recording parts left by a killed run.
-void merge_parts_in(const fs::path& folder, const fs::path& to, bool quiet) {
-  auto report = merge_recordings(part_files_in(folder), to);
-  if (!quiet)
-    for (const auto& remark : report.remarks)
-      print_diagnostic("note: {}\n", remark);
-}
-
 /// Returns the run directory for `given` (the directory or its recording).
 fs::path folder_to_resume(const fs::path& given) {
   if (fs::is_directory(given))
@@ -107,7 +99,10 @@ void recover_results(const fs::path& folder, bool quiet) {
   if (has_parts) {
     for (std::string suffix : {"", latest_snapshot_suffix})
       add_to_manifest(folder, recording_name + suffix);
-    merge_parts_in(folder, file, quiet);
+    auto report = merge_recordings(part_files_in(folder), file);
+    if (!quiet)
+      for (const auto& remark : report.remarks)
+        print_diagnostic("note: {}\n", remark);
   }
 }
 
@@ -257,8 +252,7 @@ exit_code resume_run(const resume_options& options,
       && !options.from_start)
     throw input_error(fmt::format(
       "{}: has no run snapshot, so resume would replace its model with one "
-      "that "
-      "gets only the rest of the privacy budget; start a new run with "
+      "that gets only the rest of the privacy budget; start a new run with "
       "model.init_from and privacy.ledger = \"{}\", or pass --from-start",
       file.path().string(), plan.scenario.privacy.ledger));
   if (from) {

@@ -222,13 +222,9 @@ evaluated_checkpoint measure(const fs::path& file, const run_plan& plan,
   };
   evaluated_checkpoint result;
   result.file = file;
-  auto metadata_value = [&](const char* key) {
-    auto i = contents.metadata.find(key);
-    return i != contents.metadata.end() ? i->second : std::string{};
-  };
-  result.node = metadata_value("node");
-  result.epoch = metadata_value("epoch");
-  result.step = metadata_value("step");
+  result.node = contents.metadata["node"];
+  result.epoch = contents.metadata["epoch"];
+  result.step = contents.metadata["step"];
   result.samples = std::ssize(samples.indices);
   result.found = evaluate_top(1);
   // A model may start with infinite buffer values on purpose, and
@@ -328,23 +324,20 @@ exit_code evaluate_checkpoints(const evaluate_options& options,
     auto metadata
       = read_safetensors_header(file, checksums::verified_if_present).metadata;
     std::pair key{scenario, metadata[preprocessing_key]};
-    auto context = known_scenarios.find(key);
-    if (context == known_scenarios.end()) {
-      context = known_scenarios
-                  .emplace(key, make_checkpoint_eval_context(
-                                  scenario, file, options, registry, setup,
-                                  known_scenarios.empty()))
-                  .first;
+    if (!known_scenarios.contains(key)) {
+      auto loaded = make_checkpoint_eval_context(
+        scenario, file, options, registry, setup, known_scenarios.empty());
       setup.end();
       // With --scenario, different data is intended.
-      print_data_warnings(context->second.plan, options.scenario.empty()
-                                                  ? metadata[data_digest_key]
-                                                  : "");
+      print_data_warnings(
+        loaded.plan, options.scenario.empty() ? metadata[data_digest_key] : "");
+      known_scenarios.emplace(key, std::move(loaded));
     }
-    const auto* samples = samples_for(file, metadata["node"], context->second);
+    const auto& context = known_scenarios.at(key);
+    const auto* samples = samples_for(file, metadata["node"], context);
     if (samples == nullptr)
       continue;
-    auto found = measure(file, context->second.plan, *samples, options);
+    auto found = measure(file, context.plan, *samples, options);
     found.scenario = scenario;
     if (!found.divergence.empty()) {
       code = exit_code::diverged;

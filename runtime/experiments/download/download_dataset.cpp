@@ -54,6 +54,43 @@ size_t append_content(char* data, size_t, size_t count, void* target) noexcept {
   return count;
 }
 
+/// Returns the content at an http, https or file URL. Follows redirects and
+/// honors `http_proxy`, `https_proxy`, `no_proxy` and `SSL_CERT_FILE`.
+/// @throws data_error if the transfer fails, stalls for a minute or exceeds
+///   1 GiB
+std::string fetch_url(const std::string& url) {
+  std::string content;
+  std::array<char, CURL_ERROR_SIZE> reason{};
+  std::unique_ptr<CURL, decltype(&curl_easy_cleanup)> curl{curl_easy_init(),
+                                                           curl_easy_cleanup};
+  if (curl == nullptr)
+    throw error("cannot initialize libcurl");
+  auto set = [&](CURLoption option, auto value) {
+    curl_easy_setopt(curl.get(), option, value);
+  };
+  set(CURLOPT_URL, url.c_str());
+  set(CURLOPT_USERAGENT, "caps_runtime");
+  set(CURLOPT_FAILONERROR, 1L);
+  set(CURLOPT_FOLLOWLOCATION, 1L);
+  set(CURLOPT_MAXREDIRS, 10L);
+  set(CURLOPT_CONNECTTIMEOUT, stall_seconds);
+  set(CURLOPT_LOW_SPEED_LIMIT, 1L);
+  set(CURLOPT_LOW_SPEED_TIME, stall_seconds);
+  set(CURLOPT_ERRORBUFFER, reason.data());
+  set(CURLOPT_WRITEFUNCTION, append_content);
+  set(CURLOPT_WRITEDATA, &content);
+  if (auto bundle = certificate_bundle())
+    set(CURLOPT_CAINFO, bundle);
+  auto code = curl_easy_perform(curl.get());
+  if (code == CURLE_OK)
+    return content;
+  throw data_error(fmt::format("cannot download {}: {}", url,
+                               code == CURLE_WRITE_ERROR
+                                 ? "the file is larger than 1 GiB"
+                               : reason[0] != '\0' ? reason.data()
+                                                   : curl_easy_strerror(code)));
+}
+
 namespace fs = std::filesystem;
 
 /// Creates `folder` and waits until no other download uses it.
@@ -152,39 +189,6 @@ void unpack_archive(const fs::path& archive) {
 }
 
 } // namespace
-
-std::string fetch_url(const std::string& url) {
-  std::string content;
-  std::array<char, CURL_ERROR_SIZE> reason{};
-  std::unique_ptr<CURL, decltype(&curl_easy_cleanup)> curl{curl_easy_init(),
-                                                           curl_easy_cleanup};
-  if (curl == nullptr)
-    throw error("cannot initialize libcurl");
-  auto set = [&](CURLoption option, auto value) {
-    curl_easy_setopt(curl.get(), option, value);
-  };
-  set(CURLOPT_URL, url.c_str());
-  set(CURLOPT_USERAGENT, "caps_runtime");
-  set(CURLOPT_FAILONERROR, 1L);
-  set(CURLOPT_FOLLOWLOCATION, 1L);
-  set(CURLOPT_MAXREDIRS, 10L);
-  set(CURLOPT_CONNECTTIMEOUT, stall_seconds);
-  set(CURLOPT_LOW_SPEED_LIMIT, 1L);
-  set(CURLOPT_LOW_SPEED_TIME, stall_seconds);
-  set(CURLOPT_ERRORBUFFER, reason.data());
-  set(CURLOPT_WRITEFUNCTION, append_content);
-  set(CURLOPT_WRITEDATA, &content);
-  if (auto bundle = certificate_bundle())
-    set(CURLOPT_CAINFO, bundle);
-  auto code = curl_easy_perform(curl.get());
-  if (code == CURLE_OK)
-    return content;
-  throw data_error(fmt::format("cannot download {}: {}", url,
-                               code == CURLE_WRITE_ERROR
-                                 ? "the file is larger than 1 GiB"
-                               : reason[0] != '\0' ? reason.data()
-                                                   : curl_easy_strerror(code)));
-}
 
 exit_code download_dataset(const download_options& options) {
   auto folder = data_folder() / options.dataset;

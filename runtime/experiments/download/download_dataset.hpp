@@ -8,12 +8,6 @@
 
 namespace caps {
 
-/// Returns the content at an http, https or file URL. Follows redirects and
-/// honors `http_proxy`, `https_proxy`, `no_proxy` and `SSL_CERT_FILE`.
-/// @throws data_error if the transfer fails, stalls for a minute or exceeds
-///   1 GiB
-std::string fetch_url(const std::string& url);
-
 /// The options of `caps_runtime download`.
 struct download_options : common_options {
   /// A key of `published_datasets()`.
