@@ -256,7 +256,7 @@ private:
       return;
     for (const auto& fault : rules->faults)
       if (fault.at.count() <= event->time
-          && std::ranges::count(parent.faults, fault) > 0)
+          && std::ranges::contains(parent.faults, fault))
         warn(fmt::format(
           "fault: the parent has already had the {} at {}, and it happens "
           "again at the fork point; list only the faults that are still to "
@@ -314,8 +314,7 @@ private:
     } catch (const error& e) {
       works_at_start = false;
       // No other reason matters for a key that does not exist.
-      if (std::string_view{e.what()}.find(": unknown key ")
-          != std::string::npos)
+      if (std::string_view{e.what()}.contains(": unknown key "))
         reason = e.what();
       else if (reason != e.what())
         reason += fmt::format("; a fork at the start fails too: {}", e.what());
@@ -366,7 +365,7 @@ exit_code execute_fork(const fork_options& options,
 exit_code fork_for_debugger(const fork_options& options, components registry) {
   if (!options.trust)
     registry.policy = [&options](const resource& named) {
-      return std::ranges::count(options.approved_code, named.name) > 0
+      return std::ranges::contains(options.approved_code, named.name)
              || refuse_code(named);
     };
   try {

@@ -170,7 +170,7 @@ std::vector<std::string> released_warnings(const run_plan& plan,
   if (!plan.training.disclosures.allows(disclosure::text))
     std::erase_if(result, [&](const std::string& text) {
       return !text.starts_with("privacy: ")
-             && std::ranges::count(plan.findings.scenario_warnings, text) == 0;
+             && !std::ranges::contains(plan.findings.scenario_warnings, text);
     });
   return result;
 }
@@ -450,7 +450,7 @@ void log_plan_warnings(const run_plan& plan, const report_options& options,
   auto released = released_warnings(plan, options);
   // No file contains a withheld warning, so even a quiet run prints it.
   for (const auto& text : all_warnings(plan, options))
-    if (options.quiet && std::ranges::count(released, text) == 0)
+    if (options.quiet && !std::ranges::contains(released, text))
       print_diagnostic("warning: {}\n", text);
   for (const auto& text : released) {
     log.warn("{}", text);

@@ -121,8 +121,7 @@ private:
       check_path(resource, home != nullptr && resource.name.starts_with("~/")
                              ? home + resource.name.substr(1)
                              : "/" + resource.name);
-    else if (resource.name.find('/') != resource.name.npos
-             || fs::exists(resource.name, unknown))
+    else if (resource.name.contains('/') || fs::exists(resource.name, unknown))
       check_path(resource, resource.name);
   }
 

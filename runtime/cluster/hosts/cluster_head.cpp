@@ -102,7 +102,7 @@ public:
   void check(const std::vector<std::string>& missing) {
     for (size_t i = 0; i < commands_.size(); ++i) {
       const auto& entry = hosts_.hosts[i];
-      if (commands_[i].ended() && std::ranges::count(missing, entry.name) > 0)
+      if (commands_[i].ended() && std::ranges::contains(missing, entry.name))
         throw error(
           fmt::format(
             "host {} did not join: its launch command exited ({} {} ...)",

@@ -40,8 +40,8 @@ tcp::resolver::results_type resolve(const endpoint& address,
 } // namespace
 
 std::string endpoint::text() const {
-  return host.find(':') == host.npos ? fmt::format("{}:{}", host, port)
-                                     : fmt::format("[{}]:{}", host, port);
+  return host.contains(':') ? fmt::format("[{}]:{}", host, port)
+                            : fmt::format("{}:{}", host, port);
 }
 
 endpoint parse_endpoint(const std::string& text, const std::string& description,

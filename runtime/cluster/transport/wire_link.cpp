@@ -59,12 +59,12 @@ bool contains_caf_internal_type(std::string_view text) {
   constexpr size_t name_max = 256;
   auto is_name_character = [](char c) {
     return std::isalnum(static_cast<unsigned char>(c)) != 0
-           || std::string_view{"_+@<>:,. "}.find(c) != std::string_view::npos;
+           || std::string_view{"_+@<>:,. "}.contains(c);
   };
   for (auto i = text.find(begin); i != text.npos; i = text.find(begin, i + 1)) {
     auto names = text.substr(i, name_max);
     names = {names.begin(), std::ranges::find_if_not(names, is_name_character)};
-    if (names.size() == name_max || names.find("+@") != names.npos)
+    if (names.size() == name_max || names.contains("+@"))
       return true;
   }
   return false;

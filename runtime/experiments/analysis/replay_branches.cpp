@@ -116,15 +116,15 @@ std::string plot_branches(open_branch& first, open_branch& second,
   std::vector<std::string> names;
   for (const auto* branch : {&first, &second})
     for (const auto& name : branch->file.metrics())
-      if (parse_metric_column(name) && std::ranges::count(names, name) == 0)
+      if (parse_metric_column(name) && !std::ranges::contains(names, name))
         names.push_back(name);
   for (auto usual :
        {"test_acc", "val_acc", "test_loss", "val_loss", "train_loss"})
-    if (metric.empty() && std::ranges::count(names, usual) > 0)
+    if (metric.empty() && std::ranges::contains(names, usual))
       metric = usual;
   if (metric.empty())
     return "";
-  if (std::ranges::count(names, metric) == 0)
+  if (!std::ranges::contains(names, metric))
     throw input_error(fmt::format("unknown metric '{}'{}; known: {}", metric,
                                   suggestion_for(metric, names),
                                   fmt::join(names, ", ")));

@@ -109,7 +109,7 @@ host_options& table_of(network_options& options,
   auto node = std::ranges::find(network.host_of_node, host)
               - network.host_of_node.begin();
   for (auto& listed : options.hosts)
-    if (std::ranges::count(listed.nodes, node) > 0)
+    if (std::ranges::contains(listed.nodes, node))
       return listed;
   return options.hosts.emplace_back(
     host_options{{}, {node}, {}, {options.uplink, options.downlink}});
@@ -149,7 +149,7 @@ bool may_miss_synchronizations(const scenario& run,
   for (const auto& message : traffic.messages)
     if (const auto& request = message.request; request.from < run.nodes)
       synchronizes[request.from] |= request.round != no_round;
-  return std::ranges::count(synchronizes | std::views::values, false) > 0;
+  return std::ranges::contains(synchronizes | std::views::values, false);
 }
 
 /// Returns the reasons to doubt this fit, as sentences for the user.

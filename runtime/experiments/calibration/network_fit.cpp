@@ -196,7 +196,7 @@ private:
     for (size_t i = 0; i < start.size(); ++i) {
       const auto& parameter = start[i];
       if (parameter.status == fit_status::given
-          || std::ranges::count(fixed, i) > 0)
+          || std::ranges::contains(fixed, i))
         continue;
       free.push_back(i);
       position.push_back(parameter.value);
@@ -309,9 +309,8 @@ private:
     candidate result{start, unlimited};
     auto up = start.size(), down = up + 1;
     for (size_t host = 0; host < network_.hosts.size(); ++host) {
-      if (std::ranges::count(start, std::optional{host},
-                             &network_parameter::host)
-          > 0)
+      if (std::ranges::contains(start, std::optional{host},
+                                &network_parameter::host))
         continue;
       auto all = start;
       for (auto shared : {uplink, downlink}) {

@@ -40,7 +40,7 @@ bool has_own_recording(const std::filesystem::path& folder,
   expected.emplace_back(sources_folder);
   for (const auto& entry : std::filesystem::directory_iterator{folder})
     if (entry.is_directory()
-        && std::ranges::count(expected, entry.path().filename().string()) == 0)
+        && !std::ranges::contains(expected, entry.path().filename().string()))
       return false;
   try {
     return recording_file{folder / "run.caps"}.meta("scenario") == resolved;
