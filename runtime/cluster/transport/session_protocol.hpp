@@ -74,8 +74,8 @@ public:
   }
 
   /// Whether `collect` would accept data. It does so only once all earlier data
-  /// is transmitted. A backlog thus stays in the application's queue, where
-  /// newer messages can still replace older ones.
+  /// is transmitted. A backlog thus stays in the application's queue, where the
+  /// acknowledgments of flow control can still overtake it.
   bool can_collect() const noexcept;
 
   /// Whether the direct connection has accepted only a part of a segment.
