@@ -9,3 +9,8 @@ if(TORCH_CXX_FLAGS)
   separate_arguments(caps_torch_flags UNIX_COMMAND "${TORCH_CXX_FLAGS}")
   target_compile_options(caps_torch INTERFACE ${caps_torch_flags})
 endif()
+
+# LibTorch 1.13 uses a vector of the incomplete type IValue, which Clang refuses
+# unless this header comes first.
+target_compile_options(caps_torch INTERFACE
+  $<$<CXX_COMPILER_ID:Clang>:SHELL:-include ATen/core/ivalue.h>)
