@@ -41,6 +41,8 @@ TEST_CASE("Slurm host lists are expanded", "[scheduler_job]") {
         == names{"n08", "n09", "n10", "n3", "head", "g1-ib"});
   CHECK(expand_node_list("r[1-2]n[0-1]")
         == names{"r1n0", "r1n1", "r2n0", "r2n1"});
+  CHECK(expand_node_list("n[18446744073709551615]")
+        == names{"n18446744073709551615"});
   for (auto wrong :
        {"", "n[1-3", "n1-3]", "n[3-1]", "n[a]", "n[]", "n[1-]", ",", "a,,b",
         "n[[1]]", "n[0-999999999]", "n[1-9999][1-9999][1-9999]",

@@ -60,8 +60,8 @@ void expand_range(std::string_view range, std::string_view text,
   auto last = parse_number<size_t>(last_text);
   if (!first || !last || *last < *first || *last - *first >= hosts_max)
     fail_at_list(text);
-  for (auto i = *first; i <= *last; ++i)
-    result.push_back(fmt::format("{:0{}}", i, first_text.size()));
+  for (size_t i = 0; i <= *last - *first; ++i)
+    result.push_back(fmt::format("{:0{}}", *first + i, first_text.size()));
 }
 
 /// Expands every bracketed range in one name.
