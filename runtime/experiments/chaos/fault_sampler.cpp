@@ -47,19 +47,24 @@ private:
         R"({{kind="partition", link=[{}, {}], at="{}", duration="{}"}})", from,
         to, at, time(max_duration_fraction));
     }
-    if (kind == "partition")
+    // Compilers evaluate arguments in different orders, so a call may have only
+    // one that draws random numbers.
+    if (kind == "partition") {
+      auto duration = time(max_duration_fraction);
       return fmt::format(
         R"({{kind="partition", nodes=[{}], at="{}", duration="{}"}})",
-        fmt::join(random_node_subset(), ", "), at, time(max_duration_fraction));
+        fmt::join(random_node_subset(), ", "), at, duration);
+    }
     // At most half of the nodes may be absent. Beyond that, and for a link
     // fault in a graph without edges, the fault becomes a restart.
     auto is_permanent = kind == "crash" || kind == "leave" || kind == "join";
     if (is_permanent && ++gone_ <= targets_.nodes / 2)
       return fmt::format(R"({{kind="{}", node={}, at="{}"}})", kind, node(),
                          at);
+    auto duration = time(max_duration_fraction);
     return fmt::format(R"({{kind="{}", node={}, at="{}", duration="{}"}})",
                        kind == "pause" ? kind : "restart", node(), at,
-                       time(max_duration_fraction));
+                       duration);
   }
 
   uint64_t node() {
