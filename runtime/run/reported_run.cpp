@@ -153,10 +153,10 @@ void check_space_for_weights(const run_plan& plan,
   auto needed = weights_bytes(plan);
   auto free = static_cast<double>(std::filesystem::space(folder).available);
   if (needed > free)
-    throw error(fmt::format("{}: not enough disk space: the weights of {} "
-                            "nodes need {}, but only {} are free",
-                            folder.string(), plan.nodes.size(),
-                            human_bytes(needed), human_bytes(free)));
+    throw error(fmt::format("{}: not enough disk space: the final weights "
+                            "need {}, but only {} are free",
+                            folder.string(), human_bytes(needed),
+                            human_bytes(free)));
 }
 
 /// Returns the warnings that may appear in the result files. A run with

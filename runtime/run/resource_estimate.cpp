@@ -285,19 +285,7 @@ double other_file_bytes(const run_plan& plan, const memory_cost& state) {
   auto copies = 1 + checkpoints + (scenario.checkpoint_best ? 1 : 0);
   auto overflows
     = run_snapshots(plan, state) > recorded_run_snapshots(plan, state);
-  // By default, each file of weights also repeats the frozen tensors.
-  int64_t values = plan.facts.parameters;
-  if (plan.facts.has_weights && scenario.checkpoint_tensors == "all")
-    for (const auto& entry : plan.training.layout().frozen())
-      values += c10::multiply_integers(entry.shape);
-  // Each client that has trained may have a personal model.
-  auto models = static_cast<double>(reported_models(plan));
-  if (const auto& rounds = plan.facts.rounds;
-      rounds && plan.result.are_personal)
-    models += std::min(static_cast<double>(scenario.nodes),
-                       static_cast<double>(rounds->uploads_of(scenario.nodes))
-                         * static_cast<double>(estimated_steps(plan)));
-  return static_cast<double>(copies) * models * bytes_of(plan, values)
+  return static_cast<double>(copies) * weights_bytes(plan)
          + (overflows ? run_snapshot_bytes(plan, state) : 0);
 }
 
@@ -611,15 +599,25 @@ double wall_seconds(const run_plan& plan, const step_profile& step,
 } // namespace
 
 double weights_bytes(const run_plan& plan) {
-  auto models = plan.result.is_joined() ? 1 : std::ssize(plan.nodes);
-  if (const auto& rounds = plan.facts.rounds) {
-    auto clients = plan.scenario.nodes;
-    auto uploads = static_cast<double>(rounds->uploads_of(clients))
-                   * static_cast<double>(estimated_steps(plan));
-    auto sampled = std::min(static_cast<double>(clients), uploads);
-    models = 1 + (plan.result.are_personal ? static_cast<int64_t>(sampled) : 0);
+  if (!plan.facts.has_weights)
+    return 0;
+  auto files
+    = plan.result.is_joined() ? 1 : static_cast<double>(reported_models(plan));
+  if (plan.result.are_on_workers()) {
+    // Each worker has a personal model, but a client only once it has trained.
+    auto workers = static_cast<double>(plan.scenario.nodes);
+    if (const auto& rounds = plan.facts.rounds)
+      workers = std::min(
+        workers, static_cast<double>(rounds->uploads_of(plan.scenario.nodes))
+                   * static_cast<double>(estimated_steps(plan)));
+    files += workers;
   }
-  return static_cast<double>(models) * vector_bytes(plan);
+  // By default, each file also repeats the frozen tensors.
+  auto values = plan.facts.parameters;
+  if (plan.scenario.checkpoint_tensors == "all")
+    for (const auto& entry : plan.training.layout().frozen())
+      values += c10::multiply_integers(entry.shape);
+  return files * bytes_of(plan, values);
 }
 
 traffic traffic_of(const run_plan& plan, const target_model* target) {

@@ -29,7 +29,7 @@ struct traffic {
 ///   the trained model; may be null
 traffic traffic_of(const run_plan& plan, const target_model* target = nullptr);
 
-/// Total size of all nodes' weight files in bytes.
+/// The total size of the files with the run's final weights, in bytes.
 double weights_bytes(const run_plan& plan);
 
 /// A run's resource usage on this machine, without other load.

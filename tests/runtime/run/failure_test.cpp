@@ -141,9 +141,27 @@ TEST_CASE("a disk without room for the weights is rejected", "[failure]") {
   auto got = sandbox.train({"--record", "off"});
   CHECK(got.code == 1);
   CHECK(got.err
-        == "error: out: not enough disk space: the weights of 3 nodes need 4.6 "
+        == "error: out: not enough disk space: the final weights need 4.6 "
            "kB, but only 4.1 kB are free\n");
   CHECK(std::filesystem::is_empty(sandbox / "out"));
+}
+
+TEST_CASE("only the weights that a run saves must fit on disk", "[failure]") {
+  cli_sandbox sandbox;
+  small_disk disk{sandbox / "out", "1m"};
+  if (!disk.mounted()) {
+    report_skip("mounting a tmpfs requires root");
+    return;
+  }
+  // A model takes 0.6 MB, and only the server's is saved.
+  std::vector<std::string> flags{"--record=off", "--set=model.hidden=[3200]",
+                                 "--set=protocol.name=sync_sgd", "--force"};
+  CHECK(sandbox.train(flags).code == 0);
+  // Each worker now saves a personal model, which repeats the frozen tensors.
+  flags.emplace_back(
+    R"(--set=model.tensors={"*.weight"="frozen","fc2.bias"="personal"})");
+  CHECK_THAT(sandbox.train(flags).err,
+             contains("the final weights need 2.4 MB"));
 }
 
 TEST_CASE("a late message exits with code 5 if max_missed is 0", "[failure]") {
