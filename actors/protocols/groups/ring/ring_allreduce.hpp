@@ -1,6 +1,6 @@
 #pragma once
 
-#include "actors/links/ring_layout.hpp"
+#include "actors/node/node_context.hpp"
 #include "actors/node/node_topology.hpp"
 #include "models/tensor/state.hpp"
 
