@@ -40,7 +40,7 @@ constexpr auto exit_poll_interval = std::chrono::milliseconds{20};
   dup2(input, STDIN_FILENO);
   if (output >= 0) {
     dup2(output, STDOUT_FILENO);
-    dup2(errors, STDERR_FILENO);
+    dup2(errors >= 0 ? errors : output, STDERR_FILENO);
   }
   // Do not leak other descriptors, such as the listening sockets of libraries.
   for (auto file = STDERR_FILENO + 1; file < bound; ++file)

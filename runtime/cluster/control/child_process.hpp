@@ -21,8 +21,8 @@ public:
   /// Starts this executable with the given arguments.
   /// @param files descriptors that the child inherits under the same numbers
   /// @param detector determines the heartbeat timeout
-  /// @param output, errors descriptors for standard output and error; both -1
-  ///   to inherit them
+  /// @param output descriptor for standard output and error; -1 inherits both
+  /// @param errors replaces `output` for standard error, unless it is -1
   /// @throws error if the process cannot be started
   child_process(const std::vector<std::string>& arguments,
                 const std::vector<int>& files, failure_detector detector,
