@@ -106,49 +106,40 @@ struct part_chunk {
   std::string bytes;
 };
 
-template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, heartbeat_request& x) {
+auto inspect(auto& f, heartbeat_request& x) {
   return f(x.revocations, x.is_interrupted);
 }
 
-template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, launch_request& x) {
+auto inspect(auto& f, launch_request& x) {
   return f(x.spec, x.name, x.scenario, x.threads, x.failure_timeout,
            x.file_digests);
 }
 
-template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, stop_request& x) {
+auto inspect(auto& f, stop_request& x) {
   return f(x.grace, x.starting, x.recording, x.process, x.outcome);
 }
 
-template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, chunk_request& x) {
+auto inspect(auto& f, chunk_request& x) {
   return f(x.file, x.offset);
 }
 
-template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, release_request& x) {
+auto inspect(auto& f, release_request& x) {
   return f(x.leave);
 }
 
-template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, agent_reply& x) {
+auto inspect(auto& f, agent_reply& x) {
   return f(x.error, x.peak_memory_bytes);
 }
 
-template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, process_exited& x) {
+auto inspect(auto& f, process_exited& x) {
   return f(x.process, x.incarnation, x.pid, x.reason, x.failed, x.silent);
 }
 
-template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, part_offer& x) {
+auto inspect(auto& f, part_offer& x) {
   return f(x.path, x.bytes);
 }
 
-template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, part_chunk& x) {
+auto inspect(auto& f, part_chunk& x) {
   return f(x.bytes);
 }
 

@@ -108,26 +108,22 @@ struct launch_spec {
   bool continues() const noexcept { return resumes || incarnation > 0; }
 };
 
-template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, scenario_approval& x) {
+auto inspect(auto& f, scenario_approval& x) {
   return f(x.open_keys, x.derived_keys, x.shared_files, x.pinned_files,
            x.is_withdrawn);
 }
 
-template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, host_policy& x) {
+auto inspect(auto& f, host_policy& x) {
   return f(x.is_enforced, x.readable, x.secrets, x.code, x.scenario, x.approval,
            double_bits{x.max_epsilon}, double_bits{x.delta}, x.ledger_folder);
 }
 
-template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, network_spec& x) {
+auto inspect(auto& f, network_spec& x) {
   return f(x.run, x.identity, x.listener, x.head_name, x.head_address,
            x.head_port);
 }
 
-template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, launch_spec& spec) {
+auto inspect(auto& f, launch_spec& spec) {
   auto nodes = spec.placement.processes_of_nodes();
   uint64_t processes = spec.placement.processes();
   auto has_network = spec.network.has_value();

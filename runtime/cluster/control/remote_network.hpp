@@ -39,21 +39,18 @@ struct transfer_due {
   transfer_ticket ticket;
 };
 
-template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, transfer_ticket& x) {
+auto inspect(auto& f, transfer_ticket& x) {
   return f(x.incarnation, x.number);
 }
 
-template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, remote_transfer& x) {
+auto inspect(auto& f, remote_transfer& x) {
   auto& request = x.request;
   return f(caf::meta::type_name("remote_transfer"), x.ticket, request.from,
            request.to, request.bytes, request.edge_time, request.round,
            request.is_mark, x.outcome.delays, x.outcome.copies);
 }
 
-template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, transfer_due& x) {
+auto inspect(auto& f, transfer_due& x) {
   return f(caf::meta::type_name("transfer_due"), x.ticket);
 }
 

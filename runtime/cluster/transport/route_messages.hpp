@@ -51,25 +51,21 @@ struct route_report {
   bool is_cut = false;
 };
 
-template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, peer_started& x) {
+auto inspect(auto& f, peer_started& x) {
   return f(caf::meta::type_name("peer_started"), x.process, x.incarnation,
            x.host, x.address, x.port);
 }
 
-template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, peer_evicted& x) {
+auto inspect(auto& f, peer_evicted& x) {
   return f(caf::meta::type_name("peer_evicted"), x.process, x.incarnation);
 }
 
-template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, relayed_bytes& x) {
+auto inspect(auto& f, relayed_bytes& x) {
   return f(caf::meta::type_name("relayed_bytes"), x.peer, x.incarnation,
            x.bytes);
 }
 
-template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, route_report& x) {
+auto inspect(auto& f, route_report& x) {
   return f(caf::meta::type_name("route_report"), x.peer, x.is_cut);
 }
 
