@@ -31,8 +31,8 @@ struct connection_decision {
   /// Accepts a new session, which is a byte stream that survives reconnections.
   /// Receives its `session_stream`; only for a client with a certificate. If
   /// empty, the connection goes to `session` or is closed after the reply.
-  std::function<void(std::unique_ptr<byte_stream>)> take;
-  /// A session that exists already.
+  std::function<void(std::unique_ptr<byte_stream>)> take{};
+  /// An existing session, which receives the connection after the reply.
   session_handle session{};
 };
 

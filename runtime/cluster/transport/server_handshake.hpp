@@ -54,7 +54,7 @@ private:
   session_table& sessions_;
   events events_;
   connection_request request_;
-  session_table::response response_;
+  connection_decision response_;
   /// `socket_` and then `stream_` own the socket. TLS state is allocated only
   /// once a whole record has arrived, so that idle connections are cheap.
   std::shared_ptr<boost::asio::ip::tcp::socket> socket_;

@@ -7,8 +7,7 @@
 
 namespace caps {
 
-session_table::response
-session_table::respond(const connection_request& request) {
+connection_decision session_table::respond(const connection_request& request) {
   // A client without a certificate can get a reply, but never a session.
   if (!request.subject)
     return {decide_(request).reply};
@@ -21,18 +20,19 @@ session_table::respond(const connection_request& request) {
   if (auto i = sessions_.find(key); i != sessions_.end())
     return i->second;
   if (request.request.contains("resume"))
-    return {refused("unknown session").reply};
+    return refused("unknown session");
   auto expiry = request.request.value("expires", true) ? session_expiry::timeout
                                                        : session_expiry::never;
   auto decision = decide_(request);
-  if (!decision.take)
-    return {std::move(decision.reply), decision.session};
+  auto take = std::exchange(decision.take, {});
+  if (!take)
+    return decision;
   auto stream = std::make_unique<session_stream>(
     session_settings{request.subject->name, expiry, {}, request.address});
   decision.reply["session"] = true;
-  response result{std::move(decision.reply), stream->session()};
-  decision.take(std::move(stream));
-  return sessions_[key] = result;
+  decision.session = stream->session();
+  take(std::move(stream));
+  return sessions_[key] = decision;
 }
 
 } // namespace caps

@@ -19,23 +19,18 @@ public:
   using request_handler
     = std::function<connection_decision(const connection_request&)>;
 
-  struct response {
-    nlohmann::json reply;
-    /// Receives the connection after the reply, unless it is empty.
-    session_handle session{};
-  };
-
   /// @param decide called for each request that belongs to no session yet
   explicit session_table(request_handler decide) : decide_(std::move(decide)) {}
 
   /// Resumes the session that a request names, or opens it if it is admitted.
-  response respond(const connection_request& request);
+  /// The result's `take` is empty.
+  connection_decision respond(const connection_request& request);
 
 private:
   request_handler decide_;
   /// The response given to each session, keyed by certificate fingerprint and
   /// session ID.
-  std::map<std::pair<std::string, std::string>, response> sessions_;
+  std::map<std::pair<std::string, std::string>, connection_decision> sessions_;
 };
 
 } // namespace caps
