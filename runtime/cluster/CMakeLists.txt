@@ -56,7 +56,6 @@ caps_sources(cluster GROUP control
   control/link_config.cpp
   control/peer_connections.cpp
   control/placement.cpp
-  control/process_admission.cpp
   control/node_process.cpp
   control/process_group.cpp
   hosts/cluster_admin.cpp

@@ -6,7 +6,6 @@
 #include "runtime/cluster/control/peer_connections.hpp"
 
 #include "messages/payload_chunks.hpp"
-#include "runtime/cluster/control/process_admission.hpp"
 #include "runtime/cluster/transport/dial.hpp"
 #include "runtime/os/standard_streams.hpp"
 
@@ -30,6 +29,13 @@ constexpr auto head_connect_timeout = 60s;
 /// head. Every link accepts payloads of this size, and receives them without a
 /// pooled buffer.
 constexpr size_t relayed_bytes_max = size_t{61} << 10;
+
+/// Builds the connection request that a process sends to the listener of the
+/// head or of another node process.
+nlohmann::json process_request(const std::string& run, uint32_t process,
+                               uint32_t incarnation) {
+  return {{"run", run}, {"process", process}, {"incarnation", incarnation}};
+}
 
 /// Names one incarnation's listener. The listening socket outlives it, so the
 /// next incarnation may accept connections that were not meant for it.

@@ -16,6 +16,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <limits>
 #include <utility>
 
 namespace caps {
@@ -52,9 +53,7 @@ rendezvous::slot_table::find_or_vacant(const std::string& host) {
 rendezvous::rendezvous(const hosts_file& hosts, std::string run,
                        process_group& group,
                        std::function<nlohmann::json()> status)
-  : hosts_(hosts), group_(group),
-    processes_(std::move(run), group.size(),
-               std::bind_front(&process_group::attach, &group)),
+  : hosts_(hosts), run_(std::move(run)), group_(group),
     status_(std::move(status)) {
   for (const auto& entry : hosts.all())
     table_->slots.push_back({entry.name, entry.is_unlisted});
@@ -80,7 +79,7 @@ connection_decision rendezvous::decide(const connection_request& request) {
       "no client certificate presented; create a token with `caps_runtime "
       "cluster add` on the head, then enroll with `join --token-file`");
   if (request.request.contains("run"))
-    return processes_.decide(request);
+    return admit_process(request);
   if (request.request.contains("host"))
     return admit_agent(request);
   if (request.request.contains("renew"))
@@ -139,7 +138,6 @@ void rendezvous::connect_agent(const connection_request& request,
   auto process = static_cast<size_t>(place - table_->slots.data());
   if (std::exchange(place->host, name) != name)
     print_diagnostic("note: host {} joins as process {}\n", name, process);
-  processes_.assign(process, name);
   if (auto threads = hosts_.all()[process].threads; threads > 0)
     host.threads = threads;
   group_.add_remote_host(process, host,
@@ -149,7 +147,36 @@ void rendezvous::connect_agent(const connection_request& request,
                            std::lock_guard guard{table->mutex};
                            place->is_connected = false;
                          });
-  place->is_connected = true;
+  place->is_connected = place->has_joined = true;
+}
+
+/// Admits the connection of a node process: once per incarnation, and only from
+/// the host that has taken its slot.
+connection_decision
+rendezvous::admit_process(const connection_request& request) {
+  auto field = [&](const char* name) {
+    return request.request.value(name, nlohmann::json{});
+  };
+  auto number = field("process");
+  auto incarnation_field = field("incarnation");
+  if (field("run") != run_ || !number.is_number_unsigned()
+      || number >= group_.size() || !incarnation_field.is_number_unsigned()
+      || incarnation_field > std::numeric_limits<uint32_t>::max())
+    return refused("unknown run");
+  auto process = number.get<size_t>();
+  auto incarnation = incarnation_field.get<uint32_t>();
+  // The certificate, not the request, says which host is asking.
+  const auto& name = request.subject->name;
+  std::lock_guard lock{table_->mutex};
+  auto& place = table_->slots[process];
+  if (!place.has_joined || place.host != name)
+    return refused(
+      fmt::format("process {} is not expected from host {}", process, name));
+  if (place.incarnation && *place.incarnation >= incarnation)
+    return refused(fmt::format("process {} is already connected", process));
+  place.incarnation = incarnation;
+  return {{{"welcome", true}},
+          std::bind_front(&process_group::attach, &group_, process)};
 }
 
 connection_decision rendezvous::release_host(const std::string& host) {

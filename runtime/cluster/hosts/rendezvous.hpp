@@ -1,6 +1,5 @@
 #pragma once
 
-#include "runtime/cluster/control/process_admission.hpp"
 #include "runtime/cluster/control/process_group.hpp"
 #include "runtime/cluster/hosts/hosts_file.hpp"
 #include "runtime/cluster/pki/identity.hpp"
@@ -10,6 +9,7 @@
 #include <functional>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -45,6 +45,10 @@ private:
     std::string host;
     bool is_unlisted = false;
     bool is_connected = false;
+    /// Whether `host` has ever been connected.
+    bool has_joined = false;
+    /// That of the process that was admitted last; each restart is a new one.
+    std::optional<uint32_t> incarnation{};
     /// Known once the run has started.
     std::vector<node_id> nodes{};
     bool has_server = false;
@@ -67,12 +71,13 @@ private:
   connection_decision admit_agent(const connection_request& request);
   void connect_agent(const connection_request& request, host_spec host,
                      std::unique_ptr<byte_stream> stream);
+  connection_decision admit_process(const connection_request& request);
   connection_decision release_host(const std::string& host);
   connection_decision report_status() const;
 
   const hosts_file& hosts_;
+  std::string run_;
   process_group& group_;
-  process_admission processes_;
   std::function<nlohmann::json()> status_;
   std::shared_ptr<slot_table> table_ = std::make_shared<slot_table>();
 };
