@@ -27,7 +27,6 @@ caps_sources(cluster GROUP connections
   election/run_commit.cpp
   transport/data_plane.cpp
   transport/link_meter.cpp
-  transport/message_trace.cpp
   transport/receive_pool.cpp
   transport/shared_slots.cpp
   transport/wire_frame.cpp

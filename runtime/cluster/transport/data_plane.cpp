@@ -6,8 +6,9 @@
 
 #include "runtime/cluster/transport/data_plane.hpp"
 
+#include "actors/observation/event_sink.hpp"
 #include "messages/base/errors.hpp"
-#include "runtime/cluster/transport/message_trace.hpp"
+#include "messages/traced_message.hpp"
 #include "runtime/cluster/transport/session.hpp"
 #include "runtime/os/fd_passing.hpp"
 
@@ -44,6 +45,37 @@ slot_shape pool_shape(const std::vector<wire_limits>& links) {
   }
   total = std::min(total, mapped_bytes_max / largest.stride());
   return {largest.bytes, std::max(largest.count, static_cast<uint32_t>(total))};
+}
+
+/// Converts an `observed_message`, the in-process envelope with recording
+/// metadata, to a serializable `traced_message`. Other messages are returned
+/// unchanged.
+caf::message with_trace(caf::message message) {
+  if (!message.match_elements<observed_message>())
+    return message;
+  const auto& [content, origin] = message.get_as<observed_message>(0);
+  return caf::make_message(
+    traced_message{origin.stamp, origin.versioned, origin.bytes, origin.digest,
+                   origin.cause, origin.states, content});
+}
+
+/// The inverse of `with_trace`, applied by the receiver. Event numbers refer to
+/// the sending process.
+caf::message from_trace(caf::message message) {
+  if (!message.match_elements<traced_message>())
+    return message;
+  auto& traced = message.get_mutable_as<traced_message>(0);
+  observed_message result;
+  auto& origin = result.origin;
+  origin.kind = message_kind(traced.content);
+  origin.stamp = traced.stamp;
+  origin.versioned = traced.versioned;
+  origin.bytes = traced.bytes;
+  origin.digest = traced.digest;
+  origin.cause = traced.cause;
+  origin.states = traced.states;
+  result.content = std::move(traced.content);
+  return caf::make_message(std::move(result));
 }
 
 } // namespace
