@@ -59,7 +59,6 @@ caps_sources(cluster GROUP control
   control/process_group.cpp
   hosts/cluster_admin.cpp
   hosts/cluster_head.cpp
-  hosts/enrollment.cpp
   hosts/host_service.cpp
   hosts/hosts_file.cpp
   hosts/rendezvous.cpp

@@ -1,12 +1,12 @@
 // Implements the commands `cluster`, which manages the certificates of a
 // cluster, and `join`, `leave` and `status`, with which a host talks to the
-// head. An identity is the directory with a host's key and certificates.
+// head. An identity is the directory with a host's key and certificates. A new
+// host enrolls to get one, with a one-time token from `cluster add`.
 
 #include "runtime/cluster/hosts/cluster_admin.hpp"
 
 #include "messages/base/errors.hpp"
 #include "runtime/cluster/election/leader_watch.hpp"
-#include "runtime/cluster/hosts/enrollment.hpp"
 #include "runtime/cluster/hosts/host_service.hpp"
 #include "runtime/cluster/hosts/hosts_file.hpp"
 #include "runtime/cluster/pki/identity.hpp"
@@ -14,8 +14,15 @@
 #include "runtime/os/interrupt.hpp"
 #include "runtime/os/standard_streams.hpp"
 
+#include <fmt/format.h>
+
+#include <cerrno>
 #include <chrono>
-#include <cstdio>
+#include <cstring>
+#include <fstream>
+#include <iomanip>
+#include <iostream>
+#include <optional>
 #include <thread>
 
 namespace caps {
@@ -23,6 +30,8 @@ namespace caps {
 namespace fs = std::filesystem;
 
 namespace {
+
+using namespace std::chrono_literals;
 
 fs::path identity_or_default(const fs::path& identity) {
   if (!identity.empty())
@@ -35,6 +44,70 @@ fs::path identity_or_default(const fs::path& identity) {
     "--identity is required: neither XDG_CONFIG_HOME nor HOME is set");
 }
 
+/// Returns `nullopt` if interrupted while waiting for the head.
+std::optional<enrollment> redeem_at_head(const host_service_settings& settings,
+                                         const host_token& token,
+                                         EVP_PKEY* key) {
+  for (auto first = true; !settings.interrupted || !*settings.interrupted;
+       first = false) {
+    try {
+      return enroll(settings.head, token, key,
+                    std::chrono::steady_clock::now() + 10s);
+    } catch (const retryable_error&) {
+      if (first)
+        print_diagnostic("waiting for a head at {} to enroll this host\n",
+                         settings.head.text());
+      std::this_thread::sleep_for(1s);
+    }
+  }
+  return std::nullopt;
+}
+
+/// Reads an enrollment token from a file, or from standard input for "-".
+/// @throws input_error if it is unreadable or malformed
+host_token read_host_token(const fs::path& file) {
+  constexpr int token_bytes_max = 256;
+  std::ifstream in;
+  if (file != "-")
+    in.open(file);
+  if (!in)
+    throw input_error(
+      fmt::format("--token-file: {}: {}", file.string(), std::strerror(errno)));
+  std::string text;
+  (file == "-" ? std::cin : in) >> std::setw(token_bytes_max) >> text;
+  return parse_host_token(text);
+}
+
+/// Waits for the head and redeems `token` for a new key and certificate in
+/// `settings.identity`. If the head rejects the token, such as after a restart
+/// of the service, an existing identity stays in use. Logs to standard error.
+/// @param keep_identity leave the token unused if the host has an identity
+/// @throws error if the host is left without an identity of this cluster
+void enroll_this_host(const host_service_settings& settings,
+                      const host_token& token, bool keep_identity) {
+  const auto& folder = settings.identity;
+  auto enrolled = prepare_identity_folder(folder, token.authority_fingerprint);
+  if (enrolled && keep_identity)
+    return;
+  // The private key stays on this host. The head signs only its public half.
+  auto key = make_key();
+  std::optional<enrollment> issued;
+  try {
+    issued = redeem_at_head(settings, token, key.get());
+  } catch (const error& e) {
+    // A restarted service presents its used token again, which is rejected.
+    if (!enrolled)
+      throw;
+    print_diagnostic("warning: {}; keeping the identity in {}\n", e.what(),
+                     folder.string());
+  }
+  if (!issued)
+    return;
+  store_identity(folder, issued->authority, issued->certificate, key.get());
+  print_diagnostic("{}: enrolled as host {}\n", folder.string(),
+                   load_identity(folder).subject.name);
+}
+
 /// Serves runs in a scheduler job. The job's first host is reserved for the
 /// user to start the head on.
 exit_code serve_job(const job& job, const join_options& options,
@@ -45,7 +118,7 @@ exit_code serve_job(const job& job, const join_options& options,
                    job.own);
   // Stay alive: Kubernetes restarts a pod that exits.
   while (options.kubernetes && !*settings.interrupted)
-    std::this_thread::sleep_for(std::chrono::milliseconds{100});
+    std::this_thread::sleep_for(100ms);
   return exit_code::success;
 }
 
@@ -94,7 +167,7 @@ exit_code serve_head(const join_options& options,
 nlohmann::json request_from_head(const std::string& head,
                                  const std::filesystem::path& identity,
                                  const nlohmann::json& request) {
-  constexpr auto timeout = std::chrono::seconds{10};
+  constexpr auto timeout = 10s;
   tls_context tls{load_identity(identity_or_default(identity))};
   auto connection = dial(parse_endpoint(head, "head", head_port), tls,
                          {"", cluster_role::head}, request,
