@@ -46,35 +46,20 @@ constexpr auto process_poll_interval = 20ms;
 /// block on the recorder, and the other actors must keep running meanwhile.
 constexpr size_t head_actor_threads = 2;
 
-/// Forwards process failures and protocol violations to the hub, which is
-/// spawned after the links are created.
-struct hub_handle {
-  std::mutex mutex;
-  caf::actor hub;
-
-  void lose(process_lost loss) {
-    std::lock_guard lock{mutex};
-    if (hub)
-      caf::anon_send(hub, std::move(loss));
-  }
-};
-
+/// @param hub receives protocol violations; set it before the plane starts
 data_plane::settings
-head_data_plane_settings(const run_plan& plan, const process_group& group,
+head_data_plane_settings(const run_plan& plan, const placement& placement,
                          std::vector<std::unique_ptr<byte_stream>> streams,
-                         const std::shared_ptr<hub_handle>& hub,
-                         run_observer& observer) {
+                         const caf::actor& hub, run_observer& observer) {
   data_plane::settings result;
   result.streams = std::move(streams);
-  result.limits = limits_of(plan, group.node_placement(),
-                            group.node_placement().processes());
-  result.authorize
-    = [where = group.node_placement()](size_t process, node_id, node_id to,
-                                       const caf::message& content) {
-        return authorization_error_at_head(where, process, to, content);
-      };
-  result.broken = [hub](size_t process, const std::string& text) {
-    hub->lose({static_cast<uint32_t>(process), text});
+  result.limits = limits_of(plan, placement, placement.processes());
+  result.authorize = [placement](size_t process, node_id, node_id to,
+                                 const caf::message& content) {
+    return authorization_error_at_head(placement, process, to, content);
+  };
+  result.broken = [&hub](size_t process, const std::string& text) {
+    caf::anon_send(hub, process_lost{static_cast<uint32_t>(process), text});
   };
   result.note = [&observer](const std::string& text) {
     print_diagnostic("note: {}\n", text);
@@ -83,27 +68,9 @@ head_data_plane_settings(const run_plan& plan, const process_group& group,
   return result;
 }
 
-/// Processes whose request to leave has been granted. Thread-safe.
-class released_processes {
-public:
-  void add(uint32_t process) {
-    std::lock_guard lock{mutex_};
-    all_.push_back(process);
-  }
-
-  std::vector<uint32_t> take() {
-    std::lock_guard lock{mutex_};
-    return std::exchange(all_, {});
-  }
-
-private:
-  std::mutex mutex_;
-  std::vector<uint32_t> all_;
-};
-
-/// The restarted processes that are alive, but have not joined the run yet.
-/// Thread-safe.
-class loading_processes {
+/// The processes that are on their way into or out of the run. The head's
+/// actors share them with the thread that supervises the run. Thread-safe.
+class process_transitions {
 public:
   void update(const process_group::events& events) {
     std::lock_guard lock{mutex_};
@@ -122,23 +89,35 @@ public:
   /// actor waits longer for a server or its workers to rejoin. Newer launches
   /// do not count, because otherwise a process that fails at every start would
   /// keep the run waiting.
-  bool any() {
+  bool is_any_loading() {
     std::lock_guard lock{mutex_};
     return std::ranges::any_of(launch_times_, [](const auto& entry) {
       return std::chrono::steady_clock::now() - entry.second > 10s;
     });
   }
 
+  void release(uint32_t process) {
+    std::lock_guard lock{mutex_};
+    released_.push_back(process);
+  }
+
+  std::vector<uint32_t> take_released() {
+    std::lock_guard lock{mutex_};
+    return std::exchange(released_, {});
+  }
+
 private:
   std::mutex mutex_;
+  /// The restarted processes that are alive, but have not joined the run yet.
   std::map<uint32_t, std::chrono::steady_clock::time_point> launch_times_;
+  /// The processes whose request to leave has been granted.
+  std::vector<uint32_t> released_;
 };
 
 /// Describes how the head's actors reach the nodes.
 remote_actors node_processes_of(const run_plan& plan,
                                 const placement& placement, data_plane& plane,
-                                released_processes& released,
-                                loading_processes& loading) {
+                                process_transitions& transitions) {
   remote_actors result;
   result.node_proxy = [&plane, &placement](node_id, node_id to) {
     return plane.make_proxy(to_coordinator, to, placement.process_of(to));
@@ -154,8 +133,9 @@ remote_actors node_processes_of(const run_plan& plan,
       return plane.is_receiving(placement.process_of(id), timeout);
     };
   }
-  result.released = [&released](uint32_t process) { released.add(process); };
-  result.is_process_loading = [&loading] { return loading.any(); };
+  result.released
+    = std::bind_front(&process_transitions::release, &transitions);
+  result.is_process_loading = [&] { return transitions.is_any_loading(); };
   return result;
 }
 
@@ -176,7 +156,7 @@ caf::actor serve_network(caf::actor_system& system, const run_plan& plan,
 /// Spawns the hub, the head's actor that keeps track of the node processes.
 /// @param config has only its callbacks for run snapshots set
 caf::actor spawn_hub(caf::actor_system& system, const run_plan& plan,
-                     process_group& group, loading_processes& loading,
+                     process_group& group, process_transitions& transitions,
                      data_plane& plane, const actor_handles& actors,
                      run_observer& observer, hub_config config) {
   for (size_t i = 0; i < group.size(); ++i)
@@ -186,23 +166,12 @@ caf::actor spawn_hub(caf::actor_system& system, const run_plan& plan,
   config.identity = identity_of(plan);
   config.warn = std::bind_front(&process_group::warn, &group);
   config.on_connected
-    = std::bind_front(&loading_processes::mark_joined, &loading);
+    = std::bind_front(&process_transitions::mark_joined, &transitions);
   config.snapshot_bytes_max = snapshot_share_bytes_max(plan);
   config.coordinator = actors.coordinator;
   config.membership = caf::actor_cast<membership_actor>(actors.membership);
   config.observer = &observer;
   return caf::actor_cast<caf::actor>(system.spawn(hub, std::move(config)));
-}
-
-/// Returns an assembler that passes complete run snapshots to `recording`.
-std::unique_ptr<snapshot_assembler> make_assembler(const placement& placement,
-                                                   event_sink& recording) {
-  std::vector<std::vector<node_id>> nodes;
-  for (size_t i = 0; i < placement.processes(); ++i)
-    nodes.push_back(placement.nodes_of(i));
-  return std::make_unique<snapshot_assembler>(
-    std::move(nodes),
-    [&recording](run_snapshot x) { recording.add_run_snapshot(std::move(x)); });
 }
 
 /// Returns a hub configuration that exchanges run snapshots with the node
@@ -231,7 +200,8 @@ hub_config snapshot_exchange(const placement& placement,
 
 /// Applies the changes of the process group to the links and the hub.
 void apply_events(process_group::events changes, bool is_elastic,
-                  data_plane& plane, hub_handle& hub, run_observer& observer) {
+                  data_plane& plane, const caf::actor& hub,
+                  run_observer& observer) {
   for (const auto& text : changes.warnings)
     observer.notify(node_event{{}, 0, text, event_severity::warning});
   for (auto& arrived : changes.arrivals)
@@ -240,28 +210,27 @@ void apply_events(process_group::events changes, bool is_elastic,
     plane.end(loss.process);
     // Without restarts, no incarnation of the process can return.
     plane.announce({loss.process, is_elastic ? incarnation : UINT32_MAX});
-    hub.lose(loss);
+    caf::anon_send(hub, loss);
   }
   for (auto process : changes.leaving)
-    caf::anon_send(hub.hub, drain_request{process, {}, /*released=*/false});
+    caf::anon_send(hub, drain_request{process, {}, /*released=*/false});
 }
 
 /// Monitors the processes until the run ends.
 run_end supervise_run(completion_observer& watch, const run_settings& settings,
-                      process_group& group, hub_handle& hub, data_plane& plane,
-                      released_processes& released,
-                      loading_processes& loading) {
+                      process_group& group, const caf::actor& hub,
+                      data_plane& plane, process_transitions& transitions) {
   bool stopping = false;
   while (!watch.wait_for(0ms)) {
     auto changes
       = group.poll(process_poll_interval, watch.started() && !stopping);
-    loading.update(changes);
+    transitions.update(changes);
     apply_events(std::move(changes), group.is_elastic(), plane, hub, watch);
     // Dismiss the hosts whose request to leave has been granted. The remaining
     // nodes no longer wait for them.
-    for (auto process : released.take()) {
+    for (auto process : transitions.take_released()) {
       group.dismiss(process);
-      caf::anon_send(hub.hub, drain_request{process, {}, /*released=*/true});
+      caf::anon_send(hub, drain_request{process, {}, /*released=*/true});
     }
     if (watch.started()) {
       watch.report_stall();
@@ -275,7 +244,7 @@ run_end supervise_run(completion_observer& watch, const run_settings& settings,
     if (!stopping && (is_interrupted || watch.has_stopped_early())) {
       stopping = true;
       caf::anon_send(
-        hub.hub, stop_training{/*takes_snapshot=*/!watch.has_stopped_early()});
+        hub, stop_training{/*takes_snapshot=*/!watch.has_stopped_early()});
     }
   }
   return *watch.end();
@@ -302,12 +271,12 @@ void ensure_head_threads(const run_settings& settings) {
 
 run_end run_head(const run_plan& plan, const run_settings& settings,
                  const run_services& services, process_group& group,
-                 placement placement) {
+                 const placement& placement) {
   shutdown_watchdog watchdog;
   // Launch the node processes, and wait until each has a stream to the head.
   if (settings.setup != nullptr)
     settings.setup->begin("setting up the processes");
-  auto streams = group.start(std::move(placement));
+  auto streams = group.start(placement);
   if (settings.setup != nullptr)
     settings.setup->delegate_interrupts();
   plan.model->reserve(settings.threads);
@@ -315,14 +284,15 @@ run_end run_head(const run_plan& plan, const run_settings& settings,
   completion_observer watch{services.observer, &notice};
   // Objects that actors reference must outlive the actor system.
   std::unique_ptr<snapshot_assembler> assembler;
-  released_processes released;
-  loading_processes loading;
+  process_transitions transitions;
   local_actors local{{}, &watch};
   local.finish_requested = settings.finish_requested;
   if (auto recording = services.events) {
-    assembler = make_assembler(group.node_placement(), *recording);
+    assembler = std::make_unique<snapshot_assembler>(
+      placement.nodes_of_processes(),
+      std::bind_front(&event_sink::add_run_snapshot, recording));
     local.submit = std::bind_front(&snapshot_assembler::add, assembler.get(),
-                                   group.node_placement().processes());
+                                   placement.processes());
   }
   caf::actor_system_config config;
   configure_process(config, head_actor_threads, plan);
@@ -333,35 +303,29 @@ run_end run_head(const run_plan& plan, const run_settings& settings,
     // Spawn the head's actors. The data plane delivers nothing until `start`,
     // when all of its receivers exist.
     auto& system = process.system();
-    auto hub = std::make_shared<hub_handle>();
-    data_plane plane{system, head_data_plane_settings(
-                               plan, group, std::move(streams), hub, watch)};
-    auto remote = node_processes_of(plan, group.node_placement(), plane,
-                                    released, loading);
+    caf::actor hub;
+    data_plane plane{system,
+                     head_data_plane_settings(plan, placement,
+                                              std::move(streams), hub, watch)};
+    auto remote = node_processes_of(plan, placement, plane, transitions);
     if (assembler)
       remote.last_ended_snapshot = [&] { return assembler->last_ended(); };
     auto owner = process.spawn(remote);
     const auto& actors = owner.get();
-    {
-      std::lock_guard lock{hub->mutex};
-      hub->hub = owner.adopt(
-        spawn_hub(system, plan, group, loading, plane, actors, watch,
-                  snapshot_exchange(group.node_placement(), assembler.get(),
-                                    settings.from)));
-    }
+    hub = owner.adopt(
+      spawn_hub(system, plan, group, transitions, plane, actors, watch,
+                snapshot_exchange(placement, assembler.get(), settings.from)));
     std::map<node_id, caf::actor> receivers{
-      {to_hub, hub->hub},
+      {to_hub, hub},
       {to_coordinator, actors.coordinator},
       {to_evaluator, actors.evaluator},
       {to_membership, actors.membership},
-      {to_network, owner.adopt(serve_network(
-                     system, plan, group.node_placement(), plane, actors))}};
+      {to_network,
+       owner.adopt(serve_network(system, plan, placement, plane, actors))}};
     std::erase_if(receivers, [](const auto& entry) { return !entry.second; });
     plane.start(std::move(receivers));
-    auto end
-      = supervise_run(watch, settings, group, *hub, plane, released, loading);
-    caf::anon_send(hub->hub,
-                   run_over{static_cast<int32_t>(end.code), end.text});
+    auto end = supervise_run(watch, settings, group, hub, plane, transitions);
+    caf::anon_send(hub, run_over{static_cast<int32_t>(end.code), end.text});
     stop_processes(group, plane, end.code,
                    watch.started() ? exit_grace(plan) : 0ms);
     return end;

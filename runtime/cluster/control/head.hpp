@@ -18,6 +18,6 @@ void ensure_head_threads(const run_settings& settings);
 /// @param group a group whose hosts have been added, and that has not started
 run_end run_head(const run_plan& plan, const run_settings& settings,
                  const run_services& services, process_group& group,
-                 placement placement);
+                 const placement& placement);
 
 } // namespace caps

@@ -24,6 +24,10 @@ public:
     return process_of_node_;
   }
 
+  const std::vector<std::vector<node_id>>& nodes_of_processes() const noexcept {
+    return nodes_;
+  }
+
   /// @pre `has(node)`
   size_t process_of(node_id node) const {
     return process_of_node_.at(static_cast<size_t>(node));
