@@ -51,7 +51,6 @@ caps_sources(cluster GROUP control
   control/authorization.cpp
   control/file_state_store.cpp
   control/head.cpp
-  control/launcher.cpp
   control/link_config.cpp
   control/peer_connections.cpp
   control/placement.cpp

@@ -12,13 +12,28 @@
 
 namespace caps {
 
+class process_group;
+
+/// Checks that resource limits allow the threads of a head.
+/// @throws error if they do not
+void ensure_head_threads(const run_settings& settings);
+
+/// Runs the head of a multi-process run, which hosts the coordinator and
+/// evaluator and monitors the node processes. If a node process exits or times
+/// out, the run fails with an error that names it, unless membership is
+/// elastic. Node processes exit when they lose the head.
+/// @param group a group whose hosts have been added, and that has not started
+run_end run_head(const run_plan& plan, const run_settings& settings,
+                 const run_services& services, process_group& group,
+                 const placement& placement);
+
 /// Ensures that the descriptor limit suffices for launching `processes`
 /// processes and writing the results.
 /// @throws error if the limit is too low
 void ensure_files_for_launch(size_t processes);
 
 /// Runs a plan on `settings.processes` local node processes, with this
-/// process as the head.
+/// process as the head (`--processes`).
 /// @param scenario_file the resolved scenario, loaded by node processes that
 ///   are not forked
 /// @param forkserver a fork server that holds this plan; may be null

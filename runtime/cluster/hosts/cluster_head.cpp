@@ -9,7 +9,7 @@
 #include "messages/base/errors.hpp"
 #include "messages/base/options.hpp"
 #include "models/kernels/device/device.hpp"
-#include "runtime/cluster/control/head.hpp"
+#include "runtime/cluster/control/launch.hpp"
 #include "runtime/cluster/hosts/rendezvous.hpp"
 #include "runtime/os/setup_phase.hpp"
 #include "runtime/os/standard_streams.hpp"
