@@ -33,7 +33,7 @@ host_actor::behavior_type host(host_actor::stateful_pointer<host_state> self,
     },
     [self](const run_over& message) {
       // The hub's process reports the reason to the user.
-      self->state.config.on_over({message.code, ""});
+      self->state.config.on_over(static_cast<exit_code>(message.code));
       self->quit();
     },
   };

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "messages/actors.hpp"
+#include "messages/base/errors.hpp"
 #include "messages/types.hpp"
 
 #include <caf/stateful_actor.hpp>
@@ -21,9 +22,8 @@ struct host_config {
   /// Proxy for the run's hub.
   caf::actor hub;
   /// Called once, from the actor, when the run ends for this process, so that
-  /// the node process stops waiting and shuts down. The text is set only if no
-  /// other process can report the reason.
-  std::function<void(const run_over&)> on_over;
+  /// the node process stops waiting and shuts down.
+  std::function<void(exit_code)> on_over;
   /// Restores the local nodes from a serialized run snapshot, after they have
   /// been sent their peer tables. Must not block, and calls `on_success` from
   /// any thread.

@@ -44,13 +44,13 @@ namespace {
 /// Holds the outcome of the run for this process; the first value set wins.
 class run_outcome_latch {
 public:
-  void set(const run_over& outcome) {
+  void set(const run_end& outcome) {
     if (!known_.exchange(true))
       end_.set_value(outcome);
   }
 
   /// Returns the outcome, or `nullopt` on timeout.
-  std::optional<run_over> wait_for(std::chrono::milliseconds time) {
+  std::optional<run_end> wait_for(std::chrono::milliseconds time) {
     if (future_.wait_for(time) != std::future_status::ready)
       return std::nullopt;
     return future_.get();
@@ -58,8 +58,8 @@ public:
 
 private:
   std::atomic<bool> known_{false};
-  std::promise<run_over> end_;
-  std::shared_future<run_over> future_ = end_.get_future();
+  std::promise<run_end> end_;
+  std::shared_future<run_end> future_ = end_.get_future();
 };
 
 /// Time for local peers to accept the connections of a restarted process.
@@ -81,10 +81,9 @@ std::vector<T> take_report_batch(std::vector<T>& all) {
 
 /// Sends link statistics to the head until the run ends. The interval grows
 /// with the number of edges.
-run_over report_links(run_outcome_latch& over, data_plane& plane,
-                      const launch_spec& spec,
-                      const release_policy& disclosures,
-                      const caf::actor& hub) {
+run_end report_links(run_outcome_latch& over, data_plane& plane,
+                     const launch_spec& spec, const release_policy& disclosures,
+                     const caf::actor& hub) {
   constexpr std::chrono::milliseconds interval{250};
   auto delay = interval;
   for (;;) {
@@ -181,14 +180,13 @@ node_data_plane_settings(const run_plan& plan, const launch_spec& spec,
   result.broken = [over, head](size_t process, const std::string& text) {
     auto peer_name = process == head ? std::string{"the head of the run"}
                                      : fmt::format("process {}", process);
-    over->set({static_cast<int32_t>(exit_code::lost),
-               fmt::format("{}: {}", peer_name, text)});
+    over->set({exit_code::lost, fmt::format("{}: {}", peer_name, text)});
   };
   result.closed = [over, head](size_t process) {
     // The head detects the loss of other node processes.
     if (process == head)
-      over->set({static_cast<int32_t>(exit_code::lost),
-                 "lost the connection to the head of the run"});
+      over->set(
+        {exit_code::lost, "lost the connection to the head of the run"});
   };
   // A slow message holds up those of all nodes of its process.
   result.advanced = [where = std::make_shared<placement>(spec.placement)](
@@ -257,7 +255,7 @@ public:
         snapshot_.nodes.clear(); // the nodes have read their states
         on_success();
       } catch (const std::exception& e) {
-        over->set({static_cast<int32_t>(exit_code::failure),
+        over->set({exit_code::failure,
                    fmt::format("cannot resume: {}", message_of(e))});
       }
     };
@@ -393,7 +391,7 @@ run_end run_node_process(const run_plan& plan, const run_settings& settings,
     host_settings.process = process;
     host_settings.peer_tables = actors.peer_tables();
     host_settings.hub = plane->make_proxy(to_host, to_hub, head);
-    host_settings.on_over = [over](const run_over& x) { over->set(x); };
+    host_settings.on_over = [over](exit_code code) { over->set({code, ""}); };
     host_settings.restore
       = [&, over, nodes](const std::string& bytes,
                          const std::function<void()>& on_success) {
@@ -434,7 +432,7 @@ run_end run_node_process(const run_plan& plan, const run_settings& settings,
     // of the head.
     if (!end.text.empty() && plan.membership != nullptr && spec.network)
       withdraw_nodes(nodes, states);
-    return run_end{static_cast<exit_code>(end.code), end.text};
+    return end;
   });
 }
 
