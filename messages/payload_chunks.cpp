@@ -8,7 +8,6 @@
 #include <caf/send.hpp>
 
 #include <algorithm>
-#include <cstring>
 #include <memory>
 #include <utility>
 
@@ -17,23 +16,15 @@ namespace caps {
 namespace {
 
 /// Payload storage backed by a slice of a shared string.
-class string_slice_storage final : public payload_storage {
+class string_slice_storage final : public borrowed_storage {
 public:
   string_slice_storage(std::shared_ptr<const std::string> whole,
                        std::string_view part)
-    : whole_(std::move(whole)), part_(part) {}
-
-  const std::byte* host_data() const noexcept override {
-    return reinterpret_cast<const std::byte*>(part_.data());
-  }
-
-  void copy_to(std::byte* destination) const override {
-    std::memcpy(destination, part_.data(), part_.size());
-  }
+    : borrowed_storage(std::as_bytes(std::span{part})),
+      whole_(std::move(whole)) {}
 
 private:
   std::shared_ptr<const std::string> whole_;
-  std::string_view part_;
 };
 
 } // namespace

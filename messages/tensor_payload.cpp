@@ -68,6 +68,10 @@ void host_storage::release::operator()(std::byte* memory) const noexcept {
   ::operator delete(memory, alignment);
 }
 
+void borrowed_storage::copy_to(std::byte* destination) const {
+  std::memcpy(destination, bytes_.data(), bytes_.size());
+}
+
 tensor_payload::tensor_payload(element_type type, std::vector<int64_t> shape,
                                std::shared_ptr<const payload_storage> storage)
   : tensor_payload(type,

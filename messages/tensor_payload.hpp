@@ -66,6 +66,20 @@ private:
   std::unique_ptr<std::byte, release> data_;
 };
 
+/// Bytes in host memory that a derived class keeps alive.
+class borrowed_storage : public payload_storage {
+public:
+  const std::byte* host_data() const noexcept final { return bytes_.data(); }
+
+  void copy_to(std::byte* destination) const final;
+
+protected:
+  explicit borrowed_storage(std::span<const std::byte> bytes) : bytes_(bytes) {}
+
+private:
+  std::span<const std::byte> bytes_;
+};
+
 class tensor_payload;
 
 /// Interface for serializers that read device payloads directly, without a copy

@@ -4,7 +4,6 @@
 #include "runtime/cluster/transport/receive_pool.hpp"
 
 #include <algorithm>
-#include <cstring>
 #include <utility>
 
 namespace caps {
@@ -21,27 +20,17 @@ constexpr size_t spare_bytes_max = size_t{256} << 20;
 } // namespace
 
 /// Payload storage that returns its buffer to the pool on destruction.
-class receive_pool::lease final : public payload_storage {
+class receive_pool::lease final : public borrowed_storage {
 public:
   lease(std::shared_ptr<receive_pool> pool, buffer taken, size_t bytes)
-    : pool_(std::move(pool)), buffer_(std::move(taken)), bytes_(bytes) {}
+    : borrowed_storage({taken.memory->data(), bytes}), pool_(std::move(pool)),
+      buffer_(std::move(taken)) {}
 
   ~lease() override { pool_->give_back(std::move(buffer_)); }
-
-  std::byte* data() noexcept { return buffer_.memory->data(); }
-
-  const std::byte* host_data() const noexcept override {
-    return buffer_.memory->host_data();
-  }
-
-  void copy_to(std::byte* destination) const override {
-    std::memcpy(destination, host_data(), bytes_);
-  }
 
 private:
   std::shared_ptr<receive_pool> pool_;
   buffer buffer_;
-  size_t bytes_;
 };
 
 receive_pool::place receive_pool::take(size_t bytes) {
@@ -50,10 +39,10 @@ receive_pool::place receive_pool::take(size_t bytes) {
     auto data = result->data();
     return {std::move(result), data};
   }
-  auto result = std::make_shared<lease>(shared_from_this(),
-                                        find_or_allocate(bytes), bytes);
-  auto data = result->data();
-  return {std::move(result), data};
+  auto taken = find_or_allocate(bytes);
+  auto data = taken.memory->data();
+  return {std::make_shared<lease>(shared_from_this(), std::move(taken), bytes),
+          data};
 }
 
 receive_pool::buffer receive_pool::find_or_allocate(size_t bytes) {

@@ -50,25 +50,17 @@ slot_shape checked_shape(std::span<const unique_fd> files,
 }
 
 /// A payload in a slot.
-class slot_storage final : public payload_storage {
+class slot_storage final : public borrowed_storage {
 public:
   slot_storage(std::shared_ptr<slot_reader> owner, uint32_t slot,
                const std::byte* data, size_t bytes)
-    : owner_(std::move(owner)), slot_(slot), data_(data), bytes_(bytes) {}
+    : borrowed_storage({data, bytes}), owner_(std::move(owner)), slot_(slot) {}
 
   ~slot_storage() override { owner_->free(slot_); }
-
-  const std::byte* host_data() const noexcept override { return data_; }
-
-  void copy_to(std::byte* destination) const override {
-    std::memcpy(destination, data_, bytes_);
-  }
 
 private:
   std::shared_ptr<slot_reader> owner_;
   uint32_t slot_;
-  const std::byte* data_;
-  size_t bytes_;
 };
 
 } // namespace
