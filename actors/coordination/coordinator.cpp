@@ -41,8 +41,8 @@ constexpr int stop_silence_seconds = 5;
 /// gradient, and its marker may wait on a slow link between two other hosts.
 constexpr int save_silence_seconds = 60;
 
-exit_code exit_code_of(uint8_t code) {
-  switch (static_cast<error_code>(code)) {
+exit_code exit_code_of(error_code code) {
+  switch (code) {
     case error_code::diverged:
       return exit_code::diverged;
     case error_code::deadline_passed:
@@ -53,6 +53,13 @@ exit_code exit_code_of(uint8_t code) {
   }
 }
 
+/// Sets the outcome of the run, unless an earlier failure is the cause.
+void record_failure(coordinator_state& state, run_end failure) {
+  if (state.end.code == exit_code::success)
+    state.end = std::move(failure);
+}
+
+/// Runs once: its callers do nothing more, and `quit` drops all handlers.
 void report_end(coordinator_pointer self) {
   auto& state = self->state;
   for (const auto& [node, sent] : state.traffic)
@@ -73,11 +80,9 @@ void flush(coordinator_pointer self) {
           report_end(self);
       },
       [self](const caf::error& problem) {
-        auto& end = self->state.end;
-        if (end.code == exit_code::success)
-          end
-            = {exit_code::failure, "the evaluator failed: "
-                                     + describe(self->home_system(), problem)};
+        auto text = describe(self->home_system(), problem);
+        record_failure(self->state,
+                       {exit_code::failure, "the evaluator failed: " + text});
         report_end(self);
       });
 }
@@ -101,10 +106,12 @@ void finished(coordinator_pointer self, const message_stamp& last) {
     caf::anon_send(state.config.membership, node_finished{last});
   if (!state.running.empty())
     return;
-  if (!state.survived && state.end.code == exit_code::success)
-    state.end = {exit_code::lost, "no node is left: all have crashed"};
-  if (state.lost_server && state.end.code == exit_code::success)
-    state.end = {exit_code::lost, "a server crashed before it saved the model"};
+  if (!state.survived)
+    record_failure(state,
+                   {exit_code::lost, "no node is left: all have crashed"});
+  if (state.lost_server)
+    record_failure(
+      state, {exit_code::lost, "a server crashed before it saved the model"});
   flush(self);
 }
 
@@ -308,8 +315,7 @@ void snapshot_if_collected(coordinator_pointer self) {
 /// Ends the run at the request of its user or its driver.
 void interrupt(coordinator_pointer self, bool takes_snapshot) {
   auto& state = self->state;
-  if (state.end.code == exit_code::success)
-    state.end = {exit_code::interrupted, "interrupted"};
+  record_failure(state, {exit_code::interrupted, "interrupted"});
   if (!takes_snapshot || !state.config.last_ended_snapshot
       || state.phase != run_phase::training)
     return stop(self);
@@ -394,20 +400,19 @@ void fail_if_server(coordinator_pointer self, const node_failed& crash) {
   state.lost_server = true;
   if (!state.config.has_idle_nodes)
     return;
-  if (state.end.code == exit_code::success)
-    state.end = {exit_code::lost, "the server is lost: " + crash.text};
+  record_failure(state, {exit_code::lost, "the server is lost: " + crash.text});
   stop(self);
 }
 
 /// Fails a run in which `views` membership changes have passed without a new
 /// step.
 void fail_in_livelock(coordinator_pointer self, int64_t views) {
-  if (auto& end = self->state.end; end.code == exit_code::success)
-    end = {exit_code::lost,
-           fmt::format("training has made no progress in {} membership "
-                       "changes: nodes fail faster than they recover; lower "
-                       "the rate of [[fault]], or see log.txt for the failures",
-                       views)};
+  auto text
+    = fmt::format("training has made no progress in {} membership "
+                  "changes: nodes fail faster than they recover; lower "
+                  "the rate of [[fault]], or see log.txt for the failures",
+                  views);
+  record_failure(self->state, {exit_code::lost, text});
   stop(self);
 }
 
@@ -533,9 +538,10 @@ coordinator_actor::behavior_type coordinator(coordinator_pointer self,
       });
     },
     [self](const node_failed& failure) {
+      auto code = static_cast<error_code>(failure.code);
       // An injected crash does not stop the run. The other nodes must detect it
       // and cope with it.
-      if (failure.code == static_cast<uint8_t>(error_code::node_crashed)) {
+      if (code == error_code::node_crashed) {
         receive_report(self, failure, [self](const node_failed& last) {
           report_loss(self, last);
           fail_if_server(self, last);
@@ -550,8 +556,8 @@ coordinator_actor::behavior_type coordinator(coordinator_pointer self,
       // A run with servers may survive a lost worker, so leave that decision to
       // the servers.
       const auto& servers = self->state.config.servers;
-      if (failure.code == static_cast<uint8_t>(error_code::node_lost)
-          && !servers.empty() && failure.stamp.source != no_node
+      if (code == error_code::node_lost && !servers.empty()
+          && failure.stamp.source != no_node
           && !is_server(self->state, failure.stamp.source)) {
         lose_worker(self, failure);
         if (self->state.phase != run_phase::training)
@@ -562,12 +568,10 @@ coordinator_actor::behavior_type coordinator(coordinator_pointer self,
       // Any other failure stops the whole run.
       self->state.config.observer->notify(
         node_failure{event_of(self, failure)});
-      auto& end = self->state.end;
-      if (end.code == exit_code::success) // the first failure is the cause
-        end = {.code = exit_code_of(failure.code),
-               .text = failure.text,
-               .has_refused_change = static_cast<error_code>(failure.code)
-                                     == error_code::refused_change};
+      record_failure(self->state, {.code = exit_code_of(code),
+                                   .text = failure.text,
+                                   .has_refused_change
+                                   = code == error_code::refused_change});
       stop(self);
       finished(self, failure.stamp);
     },
