@@ -79,6 +79,30 @@ void compare_pytorch(const hub_config& config, const process_joined& message) {
                             own));
 }
 
+std::string text_of(const std::vector<std::string>& plugins) {
+  return plugins.empty() ? "none" : fmt::format("{}", fmt::join(plugins, ", "));
+}
+
+/// Describes the first mismatch between two identities, with both values; empty
+/// if they match.
+std::string difference(const run_identity& expected,
+                       const run_identity& found) {
+  if (found.version != expected.version)
+    return fmt::format("runs {}, but this process runs {}", found.version,
+                       expected.version);
+  if (found.plugins != expected.plugins)
+    return fmt::format("has different plugins: {}, expected {}",
+                       text_of(found.plugins), text_of(expected.plugins));
+  if (found.data != expected.data)
+    return fmt::format("has different data: digest {:016x}, expected {:016x}",
+                       found.data, expected.data);
+  if (found.layout != expected.layout)
+    return fmt::format("has a different model: parameter layout digest "
+                       "{:016x}, expected {:016x}",
+                       found.layout, expected.layout);
+  return {};
+}
+
 void admit_process(hub_pointer self, const process_joined& message) {
   auto& state = self->state;
   const auto& processes = state.config.processes;
@@ -177,29 +201,7 @@ void lose(hub_pointer self, const process_lost& loss) {
                                text});
 }
 
-std::string text_of(const std::vector<std::string>& plugins) {
-  return plugins.empty() ? "none" : fmt::format("{}", fmt::join(plugins, ", "));
-}
-
 } // namespace
-
-std::string difference(const run_identity& expected,
-                       const run_identity& found) {
-  if (found.version != expected.version)
-    return fmt::format("runs {}, but this process runs {}", found.version,
-                       expected.version);
-  if (found.plugins != expected.plugins)
-    return fmt::format("has different plugins: {}, expected {}",
-                       text_of(found.plugins), text_of(expected.plugins));
-  if (found.data != expected.data)
-    return fmt::format("has different data: digest {:016x}, expected {:016x}",
-                       found.data, expected.data);
-  if (found.layout != expected.layout)
-    return fmt::format("has a different model: parameter layout digest "
-                       "{:016x}, expected {:016x}",
-                       found.layout, expected.layout);
-  return {};
-}
 
 hub_actor::behavior_type hub(hub_pointer self, hub_config config) {
   self->state.config = std::move(config);

@@ -88,8 +88,4 @@ struct hub_state {
 hub_actor::behavior_type hub(hub_actor::stateful_pointer<hub_state> self,
                              hub_config config);
 
-/// Describes the first mismatch between two identities, with both values; empty
-/// if they match.
-std::string difference(const run_identity& expected, const run_identity& found);
-
 } // namespace caps
