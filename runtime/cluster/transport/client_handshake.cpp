@@ -23,21 +23,16 @@ client_handshake::client_handshake(int socket, const tls_context& tls,
     authenticate_(std::move(authenticate)),
     request_(encode_handshake_message(request)) {}
 
-bool client_handshake::advance_tls() {
-  auto status = stream_->handshake();
-  if (status == handshake_status::peer_closed)
-    throw disconnected_error(
-      "connection closed during the TLS handshake; is this a cluster head?");
-  if (status == handshake_status::pending)
-    return false;
-  std::exchange(authenticate_, {})(stream_->native_handle());
-  return true;
-}
-
 std::optional<nlohmann::json> client_handshake::advance() {
-  // `advance_tls` clears `authenticate_` once the TLS handshake is complete.
-  if (authenticate_ && !advance_tls())
-    return std::nullopt;
+  if (authenticate_) {
+    auto status = stream_->handshake();
+    if (status == handshake_status::peer_closed)
+      throw disconnected_error(
+        "connection closed during the TLS handshake; is this a cluster head?");
+    if (status == handshake_status::pending)
+      return std::nullopt;
+    std::exchange(authenticate_, {})(stream_->native_handle());
+  }
   try {
     // This removes the sent bytes from `request_`, so nothing is sent twice.
     send_handshake_message(*stream_, request_);

@@ -36,8 +36,6 @@ public:
   std::unique_ptr<byte_stream> release() { return std::move(stream_); }
 
 private:
-  bool advance_tls();
-
   std::unique_ptr<tls_stream> stream_;
   /// Empty once the peer is authenticated.
   std::function<void(SSL*)> authenticate_;

@@ -223,21 +223,13 @@ data_plane::make_link(size_t process, std::unique_ptr<byte_stream> stream) {
       for (const auto& [id, receiver] : receivers_)
         settings_.advanced(process, id, receiver);
     };
-  auto result
-    = std::make_shared<wire_link>(io_, std::move(stream), system_, limits,
-                                  std::move(events), meter_, slots_for(limits));
+  if (limits.slots.count > 0 && slots_ == nullptr)
+    slots_ = std::make_shared<slot_pool>(pool_shape(settings_.limits));
+  auto result = std::make_shared<wire_link>(
+    io_, std::move(stream), system_, limits, std::move(events), meter_, slots_);
   std::erase_if(links_, [](const auto& x) { return x.expired(); });
   links_.push_back(result);
   return result;
-}
-
-/// Returns the pool that the local links share.
-std::shared_ptr<slot_pool> data_plane::slots_for(const wire_limits& link) {
-  if (link.slots.count == 0)
-    return nullptr;
-  if (slots_ == nullptr)
-    slots_ = std::make_shared<slot_pool>(pool_shape(settings_.limits));
-  return slots_;
 }
 
 caf::actor data_plane::make_proxy(node_id from, node_id to, size_t process) {

@@ -145,7 +145,6 @@ private:
 
   std::shared_ptr<wire_link> make_link(size_t process,
                                        std::unique_ptr<byte_stream> stream);
-  std::shared_ptr<slot_pool> slots_for(const wire_limits& link);
   void wait_for_streams();
 
   // The functions below handle a message from a link, and return the reason to
@@ -175,6 +174,7 @@ private:
   /// Serializes `make_link`, which a node process calls from any thread.
   std::mutex make_link_mutex_;
   std::vector<peer_state> peers_;
+  /// The pool that the local links share.
   std::shared_ptr<slot_pool> slots_;
   std::vector<std::weak_ptr<wire_link>> links_;
   /// At the head: the (sender, receiver) pairs whose direct route is cut.

@@ -20,8 +20,6 @@ std::string encode_handshake_message(const nlohmann::json& message) {
   return text.insert(0, reinterpret_cast<const char*>(&length), sizeof length);
 }
 
-/// Returns whether nothing is left to send. That is also so if the peer has
-/// disconnected, so true does not mean that the message has arrived.
 bool send_handshake_message(byte_stream& stream, std::string& rest) {
   while (!rest.empty() || stream.unsent()) {
     iovec part{rest.data(), rest.size()};

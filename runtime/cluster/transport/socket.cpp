@@ -146,7 +146,6 @@ bool wait_for_socket(int socket, bool to_write, clock::time_point deadline) {
   return ready;
 }
 
-/// Makes `close` discard unsent data and send a TCP reset.
 void reset_on_close(int socket) {
   ::linger none{.l_onoff = 1, .l_linger = 0};
   ::setsockopt(socket, SOL_SOCKET, SO_LINGER, &none, sizeof none);

@@ -64,7 +64,7 @@ int connect_to(const endpoint& address,
 bool wait_for_socket(int socket, bool to_write,
                      std::chrono::steady_clock::time_point deadline);
 
-/// Makes closing the socket reset its connection (RST).
+/// Makes closing the socket discard unsent data and reset its connection (RST).
 void reset_on_close(int socket);
 
 } // namespace caps
