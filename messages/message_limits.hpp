@@ -14,8 +14,6 @@
 
 namespace caps {
 
-struct state_transfer;
-
 constexpr size_t message_fields_max = 16'384;
 
 /// The longest name of a field or of a message, in bytes.

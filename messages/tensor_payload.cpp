@@ -88,12 +88,6 @@ std::span<const int64_t> tensor_payload::shape() const noexcept {
   return {&numel_, empty() ? size_t{0} : size_t{1}};
 }
 
-std::string tensor_payload::describe() const {
-  if (empty())
-    return "nothing";
-  return fmt::format("{} [{}]", to_string(type_), fmt::join(shape(), ", "));
-}
-
 bool operator==(const tensor_payload& a, const tensor_payload& b) {
   if (a.empty() || b.empty())
     return a.empty() && b.empty();
@@ -110,7 +104,10 @@ bool operator==(const tensor_payload& a, const tensor_payload& b) {
 }
 
 std::string to_string(const tensor_payload& payload) {
-  return payload.describe();
+  if (payload.empty())
+    return "nothing";
+  return fmt::format("{} [{}]", to_string(payload.type()),
+                     fmt::join(payload.shape(), ", "));
 }
 
 size_t wire_size(const tensor_payload& payload) noexcept {
@@ -235,7 +232,7 @@ caf::error check_payload(const tensor_payload& payload, element_type type,
     return caf::none;
   return make_error(error_code::mismatched_payload,
                     fmt::format("received {}, expected {} [{}]",
-                                payload.describe(), to_string(type), numel));
+                                to_string(payload), to_string(type), numel));
 }
 
 } // namespace caps

@@ -133,9 +133,6 @@ public:
     return storage_;
   }
 
-  /// Returns a description for diagnostics, such as "float32 [61706]".
-  std::string describe() const;
-
   /// Equal type, shape and bytes.
   friend bool operator==(const tensor_payload& a, const tensor_payload& b);
 
@@ -164,6 +161,7 @@ void for_each_header_field(const tensor_payload& payload, F f) {
   f(static_cast<uint64_t>(payload.size_bytes()));
 }
 
+/// Returns a description for diagnostics, such as "float32 [61706]".
 std::string to_string(const tensor_payload& payload);
 
 /// Returns the serialized size of `payload` in bytes.

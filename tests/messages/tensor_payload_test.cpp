@@ -101,21 +101,21 @@ TEST_CASE("a payload reports its size", "[tensor_payload]") {
   auto payload = floats({2, 3}, {1, 2, 3, 4, 5, 6});
   CHECK(payload.numel() == 6);
   CHECK(payload.size_bytes() == 24);
-  CHECK(payload.describe() == "float32 [2, 3]");
+  CHECK(to_string(payload) == "float32 [2, 3]");
   CHECK_FALSE(payload.empty());
   auto scalar = make_payload<int64_t>(element_type::int64, {}, {7});
   CHECK(scalar.numel() == 1);
-  CHECK(scalar.describe() == "int64 []");
+  CHECK(to_string(scalar) == "int64 []");
   auto half
     = make_payload<uint16_t>(element_type::float16, {3}, {0x3c00, 0, 0});
   CHECK(half.size_bytes() == 6);
-  CHECK(half.describe() == "float16 [3]");
+  CHECK(to_string(half) == "float16 [3]");
   auto none = floats({0}, {});
   CHECK(none.numel() == 0);
   CHECK_FALSE(none.empty());
   CHECK(tensor_payload{}.empty());
   CHECK(tensor_payload{}.size_bytes() == 0);
-  CHECK(tensor_payload{}.describe() == "nothing");
+  CHECK(to_string(tensor_payload{}) == "nothing");
 }
 
 TEST_CASE("payloads are equal if type, shape and bytes are",
@@ -168,7 +168,7 @@ TEST_CASE_METHOD(payload_fixture, "a payload round-trips through serialization",
   tensor_payload restored;
   REQUIRE_FALSE(read(write(payload), restored));
   CHECK(restored == payload);
-  CHECK(restored.describe() == payload.describe());
+  CHECK(to_string(restored) == to_string(payload));
 }
 
 TEST_CASE_METHOD(payload_fixture,
