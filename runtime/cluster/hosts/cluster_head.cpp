@@ -10,6 +10,7 @@
 #include "messages/base/options.hpp"
 #include "models/kernels/device/device.hpp"
 #include "runtime/cluster/control/launch.hpp"
+#include "runtime/cluster/control/process_group.hpp"
 #include "runtime/cluster/hosts/rendezvous.hpp"
 #include "runtime/os/setup_phase.hpp"
 #include "runtime/os/standard_streams.hpp"
