@@ -33,9 +33,7 @@ public:
   /// @pre !empty()
   duration estimate(duration allowance) const;
 
-  template <class Inspector>
-  friend typename Inspector::result_type inspect(Inspector& f,
-                                                 latency_window& window) {
+  friend auto inspect(auto& f, latency_window& window) {
     return f(window.samples_);
   }
 
@@ -125,18 +123,15 @@ struct peer_record {
   std::set<int64_t> awaited;
 };
 
-template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, post_queue& queue) {
+auto inspect(auto& f, post_queue& queue) {
   return f(queue.arrived, queue.stored, queue.collected, queue.sent);
 }
 
-template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, served_request& served) {
+auto inspect(auto& f, served_request& served) {
   return f(served.is_answered, served.stores_reply, served.reply);
 }
 
-template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, peer_record& peer) {
+auto inspect(auto& f, peer_record& peer) {
   return f(peer.recent_sequences, peer.messages, peer.data_sent,
            peer.data_received, peer.closes_at, peer.last_heard,
            peer.silent_from, peer.latencies, peer.misses, peer.is_lost,

@@ -119,8 +119,7 @@ struct pending_wait {
   void visit_state(state_visitor& visitor, node_context& node);
 };
 
-template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, awaited_member& member) {
+auto inspect(auto& f, awaited_member& member) {
   return f(member.request, member.since, member.next_probe,
            member.probe_interval, member.is_probed, member.distance,
            member.probe_flags, member.received_before);
