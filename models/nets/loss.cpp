@@ -40,8 +40,6 @@ public:
 
   int64_t multiply_adds() const override { return model_->multiply_adds(); }
 
-  const preset_weights* start() const override { return model_->start(); }
-
 private:
   /// Returns one-hot targets shaped like `output`.
   static at::Tensor one_hot(const at::Tensor& output,

@@ -13,13 +13,11 @@ at::Tensor net::loss(const at::Tensor& output, const at::Tensor& target) const {
 
 net_summary summarize(const net& model, at::ScalarType dtype) {
   auto size = static_cast<int64_t>(c10::elementSize(dtype));
-  net_summary result;
-  result.parameters = model.layout().numel();
-  result.buffers = model.layout().buffer_numel();
-  result.bytes = (result.parameters + result.buffers) * size;
-  result.parameter_bytes = result.parameters * size;
-  result.multiply_adds = model.multiply_adds();
-  return result;
+  const auto& layout = model.layout();
+  return {.parameters = layout.numel(),
+          .buffers = layout.buffer_numel(),
+          .bytes = (layout.numel() + layout.buffer_numel()) * size,
+          .multiply_adds = model.multiply_adds()};
 }
 
 } // namespace caps

@@ -128,10 +128,6 @@ public:
   /// layers.
   virtual int64_t multiply_adds() const = 0;
 
-  /// Initial weights supplied with the model, or null for random
-  /// initialization.
-  virtual const preset_weights* start() const { return nullptr; }
-
 private:
   std::shared_ptr<const parameter_layout> layout_;
 };
@@ -162,9 +158,8 @@ struct net_summary {
   int64_t parameters = 0;
   /// Number of buffer elements (BatchNorm statistics).
   int64_t buffers = 0;
-  /// Size of parameters and buffers. `parameter_bytes` excludes the buffers.
+  /// Size of parameters and buffers.
   int64_t bytes = 0;
-  int64_t parameter_bytes = 0;
   /// Per sample, in the forward pass.
   int64_t multiply_adds = 0;
 };

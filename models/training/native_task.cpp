@@ -67,8 +67,6 @@ private:
 std::shared_ptr<const task>
 make_native_task(std::shared_ptr<const net> model, preset_weights start,
                  std::shared_ptr<const parameter_layout> layout) {
-  if (!start.weights.defined() && model->start() != nullptr)
-    start = *model->start();
   return std::make_shared<native_task>(std::move(model), std::move(start),
                                        std::move(layout));
 }

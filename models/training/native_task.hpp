@@ -9,7 +9,7 @@ namespace caps {
 /// Returns the `task` through which nodes train and evaluate a C++ model.
 /// Planning creates one for all nodes of a process, unless the scenario has a
 /// Python task. It computes on the thread that calls it.
-/// @param start initial values; by default those supplied with the model
+/// @param start initial values; by default they are drawn at random
 /// @param layout the model's layout with the overrides of
 /// `model.parameter_roles`; by default its own
 std::shared_ptr<const task>

@@ -120,7 +120,6 @@ TEST_CASE("a model summary counts parameter and buffer bytes", "[nets]") {
   auto summary = summarize(*make_net("resnet18", cifar10), at::kDouble);
   CHECK(summary.parameters == 11'173'962);
   CHECK(summary.buffers == 9'600); // mean and variance of 4,800 channels
-  CHECK(summary.parameter_bytes == 8 * 11'173'962);
   CHECK(summary.bytes == 8 * (11'173'962 + 9'600));
   CHECK(summary.multiply_adds == 555'422'720);
 }
