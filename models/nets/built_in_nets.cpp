@@ -56,22 +56,16 @@ make_factory plain(const std::function<net_ptr(const data_shape&)>& f) {
 }
 
 make_factory resnet(const std::string& name, const resnet_depth& depth) {
-  return plain(
-    [=](const data_shape& data) { return make_resnet(name, depth, data); });
+  return plain(std::bind_front(make_resnet, name, depth));
 }
 
 make_factory group_resnet(const std::string& name, const resnet_depth& depth) {
   return with_options<group_resnet_options>(
-    [=](const data_shape& data, const group_resnet_options& options) {
-      return make_group_resnet(name, depth, data, options);
-    });
+    std::bind_front(make_group_resnet, name, depth));
 }
 
 make_factory vgg(const std::string& name, const vgg_depth& depth) {
-  return with_options<vgg_options>(
-    [=](const data_shape& data, const vgg_options& options) {
-      return make_vgg(name, depth, data, options);
-    });
+  return with_options<vgg_options>(std::bind_front(make_vgg, name, depth));
 }
 
 } // namespace
