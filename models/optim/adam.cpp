@@ -88,44 +88,32 @@ void adam::visit_state(state_visitor& visitor) {
   visitor.tensor("largest_square", largest_square_);
 }
 
-adam_factory::adam_factory(bool decoupled_decay) {
-  options_.decoupled_decay = decoupled_decay;
-  if (decoupled_decay)
-    options_.weight_decay = 0.01;
-}
-
-void adam_factory::describe(option_visitor& visitor) {
-  visitor.real("lr", options_.learning_rate, non_negative(), "learning rate");
+void adam_options::describe(option_visitor& visitor) {
+  visitor.real("lr", learning_rate, non_negative(), "learning rate");
   visitor.real(
-    "beta1", options_.beta1, between_open(0, 1),
+    "beta1", beta1, between_open(0, 1),
     "decay rate per step of the moving average of the gradient (first moment)");
-  visitor.real("beta2", options_.beta2, between_open(0, 1),
+  visitor.real("beta2", beta2, between_open(0, 1),
                "decay rate per step of the moving average of the squared "
                "gradient (second moment)");
-  visitor.real("eps", options_.eps, positive(),
+  visitor.real("eps", eps, positive(),
                "term added to the denominator for numerical stability");
   visitor.real(
-    "weight_decay", options_.weight_decay, non_negative(),
-    options_.decoupled_decay
+    "weight_decay", weight_decay, non_negative(),
+    decoupled_decay
       ? "decoupled weight decay: each step multiplies the weights by 1 - lr "
         "weight_decay"
       : "L2 penalty: adds this multiple of the weights to the gradient");
-  visitor.boolean("decay_weights_only", options_.decay_weights_only,
+  visitor.boolean("decay_weights_only", decay_weights_only,
                   "exclude biases and normalization layers from weight decay");
-  visitor.boolean("amsgrad", options_.amsgrad,
+  visitor.boolean("amsgrad", amsgrad,
                   "divide by the largest second moment so far instead of the "
                   "current one (AMSGrad)");
-  visitor.boolean("bias_correction", options_.bias_correction,
+  visitor.boolean("bias_correction", bias_correction,
                   "divide the moment estimates by 1 - beta^t at step t, which "
                   "corrects for their start at zero; set to false for FedAdam");
-  if (options_.weight_decay == 0)
+  if (weight_decay == 0)
     visitor.mark_conflicting("decay_weights_only", "weight_decay is 0");
-}
-
-std::unique_ptr<optimizer>
-adam_factory::make(std::shared_ptr<const parameter_layout> layout,
-                   at::TensorOptions) const {
-  return std::make_unique<adam>(options_, *layout);
 }
 
 } // namespace caps

@@ -24,7 +24,12 @@ struct adam_options {
   /// Divides the moment estimates by 1 - beta1^t and 1 - beta2^t in step t.
   /// FedAdam (Reddi et al. 2021) does not.
   bool bias_correction = true;
+
+  void describe(option_visitor& visitor);
 };
+
+inline constexpr adam_options adamw_defaults{.weight_decay = 0.01,
+                                             .decoupled_decay = true};
 
 /// Adam (Kingma and Ba 2015) and AdamW (Loshchilov and Hutter 2019) as torch
 /// defines them; in step t, counted from 1:
@@ -61,21 +66,6 @@ private:
   at::Tensor largest_square_;
 };
 
-/// Factory for Adam and AdamW. Options: lr, beta1, beta2, eps, weight_decay,
-/// decay_weights_only, amsgrad, bias_correction.
-class adam_factory : public optimizer_factory {
-public:
-  /// `decoupled_decay` selects AdamW, with a default weight decay of 0.01.
-  explicit adam_factory(bool decoupled_decay);
-
-  void describe(option_visitor& visitor) override;
-
-  std::unique_ptr<optimizer>
-  make(std::shared_ptr<const parameter_layout> layout,
-       at::TensorOptions tensor_options) const override;
-
-private:
-  adam_options options_;
-};
+using adam_factory = optimizer_factory_for<adam, adam_options>;
 
 } // namespace caps

@@ -14,12 +14,10 @@ registry<optimizer_factory> built_in_optimizers() {
   result.add({"sgd",
               "stochastic gradient descent with momentum, as torch.optim.SGD",
               [] { return std::make_unique<sgd_factory>(); }});
-  result.add(
-    {"adam", "Adam with L2 weight decay, as torch.optim.Adam",
-     [] { return std::make_unique<adam_factory>(/*decoupled_decay=*/false); }});
-  result.add(
-    {"adamw", "Adam with decoupled weight decay, as torch.optim.AdamW",
-     [] { return std::make_unique<adam_factory>(/*decoupled_decay=*/true); }});
+  result.add({"adam", "Adam with L2 weight decay, as torch.optim.Adam",
+              [] { return std::make_unique<adam_factory>(); }});
+  result.add({"adamw", "Adam with decoupled weight decay, as torch.optim.AdamW",
+              [] { return std::make_unique<adam_factory>(adamw_defaults); }});
   result.add({"lars",
               "layer-wise adaptive rate scaling for large batches (You et al. "
               "2017)",

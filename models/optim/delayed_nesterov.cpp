@@ -17,8 +17,9 @@
 namespace caps {
 
 delayed_nesterov::delayed_nesterov(const delayed_nesterov_options& options,
-                                   int64_t numel)
-  : optimizer(options.learning_rate), options_(options), numel_(numel) {
+                                   const parameter_layout& layout)
+  : optimizer(options.learning_rate), options_(options),
+    numel_(layout.numel()) {
   if (options.activation * static_cast<double>(options.delay) > 1)
     throw input_error(fmt::format("delayed_nesterov: activation is {}, but "
                                   "with delay {} it must be at most 1/{}",
@@ -33,8 +34,6 @@ void delayed_nesterov::step(const at::Tensor& weights,
   // passes over memory, plus 2 each for the momentum and the sum. The rule does
   // not consider that a step writes only one of these two.
   count_passes(7, weights);
-  if (numel_ == 0)
-    numel_ = weights.numel();
   element_range all{0, numel_};
   if (!momentum_.defined()) {
     momentum_ = at::zeros_like(weights);
@@ -79,22 +78,16 @@ void delayed_nesterov::visit_state(state_visitor& visitor) {
   visit_value(visitor, "summed", summed_);
 }
 
-void delayed_nesterov_factory::describe(option_visitor& visitor) {
-  visitor.real("lr", options_.learning_rate, non_negative(), "learning rate");
-  visitor.real("momentum", options_.momentum, between_open(0, 1),
+void delayed_nesterov_options::describe(option_visitor& visitor) {
+  visitor.real("lr", learning_rate, non_negative(), "learning rate");
+  visitor.real("momentum", momentum, between_open(0, 1),
                "momentum factor beta");
   visitor.integer(
-    "delay", options_.delay, {.min = 1, .max = 1'000'000},
+    "delay", delay, {.min = 1, .max = 1'000'000},
     "gradients N per momentum update; usually the number of workers");
-  visitor.real("activation", options_.activation, between(0, 1),
+  visitor.real("activation", activation, between(0, 1),
                "fraction c of the momentum applied by each intermediate step, "
                "at most 1/N; 0: apply it only every N-th step");
-}
-
-std::unique_ptr<optimizer>
-delayed_nesterov_factory::make(std::shared_ptr<const parameter_layout> layout,
-                               at::TensorOptions) const {
-  return std::make_unique<delayed_nesterov>(options_, layout->numel());
 }
 
 } // namespace caps

@@ -15,6 +15,8 @@ struct delayed_nesterov_options {
   int64_t delay = 4;
   /// c, the fraction of the momentum applied by each intermediate step.
   double activation = 0;
+
+  void describe(option_visitor& visitor);
 };
 
 /// Delayed Nesterov momentum for stale gradients from N asynchronous workers
@@ -33,10 +35,9 @@ struct delayed_nesterov_options {
 /// the previous m. N = 1 gives SGD with Nesterov momentum.
 class delayed_nesterov final : public optimizer {
 public:
-  /// @param numel vector length; 0 infers it at the first step
   /// @throws input_error if `activation` exceeds 1/`delay`
-  explicit delayed_nesterov(const delayed_nesterov_options& options,
-                            int64_t numel = 0);
+  delayed_nesterov(const delayed_nesterov_options& options,
+                   const parameter_layout& layout);
 
   void step(const at::Tensor& weights, const at::Tensor& gradient,
             const at::Tensor& next) override;
@@ -51,7 +52,6 @@ public:
 
 private:
   delayed_nesterov_options options_;
-  /// 0 before the first step if it was not given.
   int64_t numel_;
   /// Undefined before the first step.
   at::Tensor momentum_;
@@ -60,22 +60,7 @@ private:
   int64_t summed_ = 0;
 };
 
-/// Factory for `delayed_nesterov`. Options: lr, momentum, delay, activation.
-class delayed_nesterov_factory final : public optimizer_factory {
-public:
-  /// @param initial defaults that a scenario can override
-  explicit delayed_nesterov_factory(const delayed_nesterov_options& initial
-                                    = {})
-    : options_(initial) {}
-
-  void describe(option_visitor& visitor) override;
-
-  std::unique_ptr<optimizer>
-  make(std::shared_ptr<const parameter_layout> layout,
-       at::TensorOptions tensor_options) const override;
-
-private:
-  delayed_nesterov_options options_;
-};
+using delayed_nesterov_factory
+  = optimizer_factory_for<delayed_nesterov, delayed_nesterov_options>;
 
 } // namespace caps

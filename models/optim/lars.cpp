@@ -12,10 +12,14 @@
 
 namespace caps {
 
-lars::lars(const lars_options& options,
-           std::shared_ptr<const parameter_layout> layout)
+lars::lars(const lars_options& options, const parameter_layout& layout)
   : optimizer(options.learning_rate), options_(options),
-    layout_(std::move(layout)) {}
+    numel_(layout.numel()) {
+  for (const auto& entry : layout.entries()) {
+    ranges_.push_back({entry.offset, entry.numel});
+    is_excluded_.push_back(options.weights_only && !is_weight(entry.role));
+  }
+}
 
 bool lars::norms_cached_for(const at::Tensor& weights) const {
   // The weak pointer prevents reuse of a destroyed tensor's address.
@@ -33,14 +37,14 @@ double lars::local_rate(double weights_norm, double gradient_norm) const {
   return usable ? local : 1;
 }
 
-double lars::step_parameter(const parameter_entry& entry, double local,
+double lars::step_parameter(size_t index, double local,
                             const flat_view& weights, const flat_view& gradient,
                             const flat_view& next) {
   coefficient momentum = options_.momentum;
   coefficient rate = learning_rate() * local;
-  coefficient decay = is_excluded(entry) ? 0 : options_.weight_decay;
+  coefficient decay = is_excluded_[index] ? 0 : options_.weight_decay;
   auto move = [=](auto w, auto g) { return rate * (g + decay * w); };
-  element_range range{entry.offset, entry.numel};
+  auto range = ranges_[index];
   // Measure the new weights while writing them, which saves the next step a
   // pass.
   running_norm result{range};
@@ -72,38 +76,33 @@ void lars::step(const at::Tensor& weights, const at::Tensor& gradient,
   flat_view w{weights};
   flat_view g{gradient};
   flat_view target{next};
-  if (w.numel() != layout_->numel())
+  if (w.numel() != numel_)
     throw error(fmt::format("lars got {} parameters, but the model has {}",
-                            w.numel(), layout_->numel()));
+                            w.numel(), numel_));
   if (options_.momentum != 0 && !velocity_.defined())
     velocity_ = at::zeros_like(weights);
   auto is_cached = norms_cached_for(weights);
   written_.reset();
-  const auto& entries = layout_->entries();
   // With tensor operations, as on a GPU, compute all norms up front. With CPU
   // loops, take each norm just before the layer's update, which then finds the
   // layer in the cache.
   std::vector<double> gradient_norms;
   if (w.element_wise()) {
-    norms_.resize(entries.size());
+    norms_.resize(ranges_.size());
   } else {
-    std::vector<element_range> ranges;
-    for (const auto& entry : entries)
-      ranges.push_back({entry.offset, entry.numel});
-    norms_ = norms(w, ranges);
-    gradient_norms = norms(g, ranges);
+    norms_ = norms(w, ranges_);
+    gradient_norms = norms(g, ranges_);
     is_cached = true;
   }
-  for (size_t i = 0; i < entries.size(); ++i) {
-    const auto& entry = entries[i];
-    element_range range{entry.offset, entry.numel};
+  for (size_t i = 0; i < ranges_.size(); ++i) {
+    auto range = ranges_[i];
     auto weights_norm = is_cached ? norms_[i] : norm(w, range);
     double local = 1;
-    if (!is_excluded(entry))
+    if (!is_excluded_[i])
       local
         = local_rate(weights_norm, gradient_norms.empty() ? norm(g, range)
                                                           : gradient_norms[i]);
-    norms_[i] = step_parameter(entry, local, w, g, target);
+    norms_[i] = step_parameter(i, local, w, g, target);
   }
   // Remember which tensor the cached norms belong to.
   if (target.element_wise()) {
@@ -123,25 +122,19 @@ void lars::visit_state(state_visitor& visitor) {
   visitor.tensor("velocity", velocity_);
 }
 
-void lars_factory::describe(option_visitor& visitor) {
-  visitor.real("lr", options_.learning_rate, non_negative(), "learning rate");
-  visitor.real("momentum", options_.momentum, between_open(0, 1),
+void lars_options::describe(option_visitor& visitor) {
+  visitor.real("lr", learning_rate, non_negative(), "learning rate");
+  visitor.real("momentum", momentum, between_open(0, 1),
                "momentum factor: the fraction of the momentum buffer that each "
                "step keeps; 0: no momentum");
-  visitor.real("weight_decay", options_.weight_decay, non_negative(),
+  visitor.real("weight_decay", weight_decay, non_negative(),
                "L2 penalty: adds this multiple of the weights to the gradient");
-  visitor.real("trust_coefficient", options_.trust_coefficient, positive(),
+  visitor.real("trust_coefficient", trust_coefficient, positive(),
                "size of a layer's update as a fraction of the norm of its "
                "weights, before lr and momentum are applied");
   visitor.boolean(
-    "weights_only", options_.weights_only,
+    "weights_only", weights_only,
     "exclude biases and normalization layers from adaptation and weight decay");
-}
-
-std::unique_ptr<optimizer>
-lars_factory::make(std::shared_ptr<const parameter_layout> layout,
-                   at::TensorOptions) const {
-  return std::make_unique<lars>(options_, std::move(layout));
 }
 
 } // namespace caps

@@ -20,6 +20,8 @@ struct lars_options {
   /// Excludes biases and normalization layers from adaptation (their local rate
   /// is 1) and weight decay.
   bool weights_only = false;
+
+  void describe(option_visitor& visitor);
 };
 
 /// Layer-wise adaptive rate scaling (You, Gitman and Ginsburg, "Large batch
@@ -37,8 +39,7 @@ struct lars_options {
 /// the same unmodified tensor. Cached and recomputed norms are bit-identical.
 class lars : public optimizer {
 public:
-  lars(const lars_options& options,
-       std::shared_ptr<const parameter_layout> layout);
+  lars(const lars_options& options, const parameter_layout& layout);
 
   void step(const at::Tensor& weights, const at::Tensor& gradient,
             const at::Tensor& next) override;
@@ -57,18 +58,15 @@ private:
   /// The rate of a parameter relative to the learning rate.
   double local_rate(double weights_norm, double gradient_norm) const;
 
-  /// Updates one parameter tensor and returns its new norm.
-  double step_parameter(const parameter_entry& entry, double local,
-                        const flat_view& weights, const flat_view& gradient,
-                        const flat_view& next);
-
-  /// Whether the parameter is excluded from adaptation and decay.
-  bool is_excluded(const parameter_entry& entry) const {
-    return options_.weights_only && !is_weight(entry.role);
-  }
+  /// Updates parameter tensor number `index` and returns its new norm.
+  double step_parameter(size_t index, double local, const flat_view& weights,
+                        const flat_view& gradient, const flat_view& next);
 
   lars_options options_;
-  std::shared_ptr<const parameter_layout> layout_;
+  int64_t numel_;
+  /// Each tensor's range, and whether it is excluded from adaptation and decay.
+  std::vector<element_range> ranges_;
+  std::vector<bool> is_excluded_;
   /// Undefined before the first step with momentum.
   at::Tensor velocity_;
   /// Cached norms of the last output tensor, with its identity and version
@@ -79,18 +77,6 @@ private:
   int64_t version_ = 0;
 };
 
-/// Factory for `lars`. Options: lr, momentum, weight_decay, trust_coefficient,
-/// weights_only.
-class lars_factory : public optimizer_factory {
-public:
-  void describe(option_visitor& visitor) override;
-
-  std::unique_ptr<optimizer>
-  make(std::shared_ptr<const parameter_layout> layout,
-       at::TensorOptions tensor_options) const override;
-
-private:
-  lars_options options_;
-};
+using lars_factory = optimizer_factory_for<lars, lars_options>;
 
 } // namespace caps

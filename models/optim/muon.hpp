@@ -65,7 +65,7 @@ private:
   muon_options options_;
   /// Glob patterns; empty selects the roles `embedding` and `output`.
   std::vector<std::string> adamw_parameters_;
-  adam_factory adamw_{/*decoupled_decay=*/true};
+  adam_factory adamw_{adamw_defaults};
 };
 
 } // namespace caps

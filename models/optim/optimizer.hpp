@@ -138,6 +138,29 @@ using optimizer_factory
   = factory<std::unique_ptr<optimizer>, std::shared_ptr<const parameter_layout>,
             at::TensorOptions /* of the parameters */>;
 
+/// The factory of an `Optimizer` that is constructed from its `Options` and the
+/// layout. The options declare themselves in `describe`.
+template <class Optimizer, class Options>
+class optimizer_factory_for final : public optimizer_factory {
+public:
+  /// @param initial defaults that a scenario can override
+  explicit optimizer_factory_for(const Options& initial = {})
+    : options_(initial) {}
+
+  void describe(option_visitor& visitor) override {
+    options_.describe(visitor);
+  }
+
+  std::unique_ptr<optimizer>
+  make(std::shared_ptr<const parameter_layout> layout,
+       at::TensorOptions) const override {
+    return std::make_unique<Optimizer>(options_, *layout);
+  }
+
+private:
+  Options options_;
+};
+
 /// The built-in optimizers.
 registry<optimizer_factory> built_in_optimizers();
 

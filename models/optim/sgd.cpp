@@ -85,31 +85,25 @@ void sgd::visit_state(state_visitor& visitor) {
   visitor.tensor("velocity", velocity_);
 }
 
-void sgd_factory::describe(option_visitor& visitor) {
-  visitor.real("lr", options_.learning_rate, non_negative(), "learning rate");
-  visitor.real("momentum", options_.momentum, between_open(0, 1),
+void sgd_options::describe(option_visitor& visitor) {
+  visitor.real("lr", learning_rate, non_negative(), "learning rate");
+  visitor.real("momentum", momentum, between_open(0, 1),
                "momentum factor: the fraction of the momentum buffer that each "
                "step keeps; 0: no momentum");
-  visitor.real("dampening", options_.dampening, between(0, 1),
+  visitor.real("dampening", dampening, between(0, 1),
                "the gradient enters the momentum buffer with the factor 1 - "
                "dampening, except in the first step");
-  visitor.real("weight_decay", options_.weight_decay, non_negative(),
+  visitor.real("weight_decay", weight_decay, non_negative(),
                "L2 penalty: adds this multiple of the weights to the gradient");
-  visitor.boolean("decay_weights_only", options_.decay_weights_only,
+  visitor.boolean("decay_weights_only", decay_weights_only,
                   "exclude biases and normalization layers from weight decay");
   visitor.boolean(
-    "nesterov", options_.nesterov,
+    "nesterov", nesterov,
     "use Nesterov momentum; requires momentum above 0 and dampening = 0");
-  if (options_.momentum == 0)
+  if (momentum == 0)
     visitor.mark_ineffective("dampening", "momentum is 0");
-  if (options_.weight_decay == 0)
+  if (weight_decay == 0)
     visitor.mark_conflicting("decay_weights_only", "weight_decay is 0");
-}
-
-std::unique_ptr<optimizer>
-sgd_factory::make(std::shared_ptr<const parameter_layout> layout,
-                  at::TensorOptions) const {
-  return std::make_unique<sgd>(options_, *layout);
 }
 
 } // namespace caps

@@ -18,6 +18,8 @@ struct sgd_options {
   bool decay_weights_only = false;
   /// Enables Nesterov momentum; requires momentum and zero dampening.
   bool nesterov = false;
+
+  void describe(option_visitor& visitor);
 };
 
 /// Stochastic gradient descent as torch.optim.SGD defines it:
@@ -72,21 +74,6 @@ private:
   at::Tensor velocity_;
 };
 
-/// Factory for `sgd`. Options: lr, momentum, dampening, weight_decay,
-/// decay_weights_only, nesterov.
-class sgd_factory : public optimizer_factory {
-public:
-  /// @param initial defaults that a scenario can override
-  explicit sgd_factory(const sgd_options& initial = {}) : options_(initial) {}
-
-  void describe(option_visitor& visitor) override;
-
-  std::unique_ptr<optimizer>
-  make(std::shared_ptr<const parameter_layout> layout,
-       at::TensorOptions tensor_options) const override;
-
-private:
-  sgd_options options_;
-};
+using sgd_factory = optimizer_factory_for<sgd, sgd_options>;
 
 } // namespace caps

@@ -35,7 +35,7 @@ std::shared_ptr<optimizer> make_lars(const layout_ptr& layout) {
   return std::make_shared<lars>(lars_options{.learning_rate = learning_rate,
                                              .momentum = momentum,
                                              .weight_decay = weight_decay},
-                                layout);
+                                *layout);
 }
 
 std::shared_ptr<optimizer> make_adam(const layout_ptr& layout) {

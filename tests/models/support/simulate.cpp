@@ -45,7 +45,7 @@ std::unique_ptr<optimizer> make_optimizer(const reference& ref) {
                                                .momentum = h.momentum,
                                                .weight_decay = h.weight_decay,
                                                .trust_coefficient = h.trust},
-                                  ref.layout);
+                                  *ref.layout);
   if (ref.runs("adam") || h.inner == "adamw")
     return std::make_unique<adam>(
       adam_options{.learning_rate = h.learning_rate,

@@ -221,7 +221,8 @@ public:
       outer_({.learning_rate = ref.hyper.outer_lr,
               .momentum = ref.hyper.outer_momentum,
               .delay = ref.hyper.outer_delay,
-              .activation = ref.hyper.outer_activation}) {}
+              .activation = ref.hyper.outer_activation},
+             *ref.layout) {}
 
 private:
   void end_round(int64_t) override {
