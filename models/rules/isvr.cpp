@@ -25,23 +25,6 @@ double isvr_degree(const isvr_options& options, size_t neighbors) {
                                              : static_cast<double>(neighbors);
 }
 
-void step_with(const isvr_options& options, double learning_rate,
-               const dual_step& step) {
-  auto neighbors = static_cast<double>(step.edges.size());
-  auto eta = isvr_eta(options, learning_rate, step.edges.size());
-  auto steps = static_cast<double>(options.steps_per_round);
-  auto degree = isvr_degree(options, step.edges.size());
-  auto gamma = options.use_gcoef
-                 ? 1 - learning_rate * eta * degree * (steps / options.piw - 1)
-                 : 1.0;
-  // Divide the update through, which gives one factor per vector.
-  auto denominator = 1 / learning_rate + neighbors * eta;
-  run(step, {0, step.next.numel()},
-      {.weights = 1 / learning_rate / denominator,
-       .gradient = -gamma / denominator,
-       .dual = eta / denominator});
-}
-
 } // namespace
 
 double isvr_eta(const isvr_options& options, double learning_rate,
@@ -68,17 +51,20 @@ double isvr_eta(const isvr_options& options, double learning_rate,
 }
 
 void pdmm_isvr(const isvr_options& options, double learning_rate,
-               const at::Tensor& weights, const at::Tensor& gradient,
-               std::span<const dual_edge> edges, const at::Tensor& next) {
-  step_with(options, learning_rate,
-            {weights, gradient, edges, next, /*averaging=*/false});
-}
-
-void admm_isvr(const isvr_options& options, double learning_rate,
-               const at::Tensor& weights, const at::Tensor& gradient,
-               std::span<const dual_edge> edges, const at::Tensor& next) {
-  step_with(options, learning_rate,
-            {weights, gradient, edges, next, /*averaging=*/true});
+               const dual_step& step) {
+  auto neighbors = static_cast<double>(step.edges.size());
+  auto eta = isvr_eta(options, learning_rate, step.edges.size());
+  auto steps = static_cast<double>(options.steps_per_round);
+  auto degree = isvr_degree(options, step.edges.size());
+  auto gamma = options.use_gcoef
+                 ? 1 - learning_rate * eta * degree * (steps / options.piw - 1)
+                 : 1.0;
+  // Divide the update through, which gives one factor per vector.
+  auto denominator = 1 / learning_rate + neighbors * eta;
+  run(step, {0, step.next.numel()},
+      {.weights = 1 / learning_rate / denominator,
+       .gradient = -gamma / denominator,
+       .dual = eta / denominator});
 }
 
 } // namespace caps

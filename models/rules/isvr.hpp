@@ -7,7 +7,7 @@
 
 namespace caps {
 
-/// Options of `pdmm_isvr` and `admm_isvr`.
+/// Options of `pdmm_isvr`.
 struct isvr_options {
   /// p, the weight of the duals. Published: 1 for PDMM, 2 for ADMM, 0.5 with
   /// `use_gcoef`.
@@ -50,18 +50,13 @@ double isvr_eta(const isvr_options& options, double learning_rate,
 /// Also writes the outgoing dual z_ij - 2 a_ij w of each edge. gamma is 1
 /// unless `use_gcoef` is set. Without neighbors, this is an SGD step. Makes one
 /// pass over tensors of shape [P].
-/// @param next output; may alias `weights`
+///
+/// With `step.averaging`, this is ADMM-ISVR, which sums the averaged duals
+/// instead of z_ij. Outgoing duals still use z_ij. The reference implementation
+/// averages only at p = 2 and runs PDMM otherwise.
 /// @throws input_error like `isvr_eta`, or if the learning rate is not positive
 /// @throws error if the tensors do not match
 void pdmm_isvr(const isvr_options& options, double learning_rate,
-               const at::Tensor& weights, const at::Tensor& gradient,
-               std::span<const dual_edge> edges, const at::Tensor& next);
-
-/// Like `pdmm_isvr`, but sums the averaged duals instead of z_ij. Outgoing
-/// duals still use z_ij. The reference implementation averages only at p = 2
-/// and runs PDMM otherwise.
-void admm_isvr(const isvr_options& options, double learning_rate,
-               const at::Tensor& weights, const at::Tensor& gradient,
-               std::span<const dual_edge> edges, const at::Tensor& next);
+               const dual_step& step);
 
 } // namespace caps

@@ -39,8 +39,17 @@ void for_each_fan_in(const parameter_layout& layout, F f) {
     f(range, fan_in);
 }
 
-void step_with(const pdmm_sgd_options& options, double learning_rate,
-               const parameter_layout& layout, const dual_step& step) {
+} // namespace
+
+void check(const pdmm_sgd_options& options, double learning_rate) {
+  require(options.mu > 0, "mu", options.mu, "positive");
+  require(options.eta > 0, "eta", options.eta, "positive");
+  require(options.rho >= 0, "rho", options.rho, "0 or more");
+  require(learning_rate > 0, "the learning rate", learning_rate, "positive");
+}
+
+void pdmm_sgd(const pdmm_sgd_options& options, double learning_rate,
+              const parameter_layout& layout, const dual_step& step) {
   check(options, learning_rate);
   if (layout.numel() != step.next.numel())
     throw error(fmt::format("pdmm_sgd got {} parameters, but the model has {}",
@@ -62,31 +71,6 @@ void step_with(const pdmm_sgd_options& options, double learning_rate,
          .dual = scale * pull / degree / denominator,
          .parameters = scale * proximity / degree / denominator});
   });
-}
-
-} // namespace
-
-void check(const pdmm_sgd_options& options, double learning_rate) {
-  require(options.mu > 0, "mu", options.mu, "positive");
-  require(options.eta > 0, "eta", options.eta, "positive");
-  require(options.rho >= 0, "rho", options.rho, "0 or more");
-  require(learning_rate > 0, "the learning rate", learning_rate, "positive");
-}
-
-void pdmm_sgd(const pdmm_sgd_options& options, double learning_rate,
-              const parameter_layout& layout, const at::Tensor& weights,
-              const at::Tensor& gradient, std::span<const dual_edge> edges,
-              const at::Tensor& next) {
-  step_with(options, learning_rate, layout,
-            {weights, gradient, edges, next, /*averaging=*/false});
-}
-
-void admm_sgd(const pdmm_sgd_options& options, double learning_rate,
-              const parameter_layout& layout, const at::Tensor& weights,
-              const at::Tensor& gradient, std::span<const dual_edge> edges,
-              const at::Tensor& next) {
-  step_with(options, learning_rate, layout,
-            {weights, gradient, edges, next, /*averaging=*/true});
 }
 
 } // namespace caps

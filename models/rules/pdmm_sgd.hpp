@@ -5,7 +5,7 @@
 
 namespace caps {
 
-/// Options of `pdmm_sgd` and `admm_sgd`; the defaults are the published ones.
+/// Options of `pdmm_sgd`; the defaults are the published ones.
 struct pdmm_sgd_options {
   /// The inverse of the learning rate at which `eta` applies unscaled.
   double mu = 200;
@@ -44,20 +44,13 @@ constexpr double pdmm_sgd_sign(int64_t i, int64_t j) {
 /// Also writes the outgoing dual z_ij - 2 a_ij w of each edge. If rho > 0, the
 /// caller must send w too. Without neighbors, this is an SGD step. Makes one
 /// pass over tensors of shape [P].
-/// @param next output; may alias `weights`
+///
+/// With `step.averaging`, this is ADMM-SGD, which sums the averaged duals
+/// instead of z_ij. Outgoing duals still use z_ij.
 /// @throws input_error if an option is out of range or the learning rate is not
 ///   positive
 /// @throws error if the tensors do not match the layout
 void pdmm_sgd(const pdmm_sgd_options& options, double learning_rate,
-              const parameter_layout& layout, const at::Tensor& weights,
-              const at::Tensor& gradient, std::span<const dual_edge> edges,
-              const at::Tensor& next);
-
-/// Like `pdmm_sgd`, but sums the averaged duals instead of z_ij. Outgoing duals
-/// still use z_ij.
-void admm_sgd(const pdmm_sgd_options& options, double learning_rate,
-              const parameter_layout& layout, const at::Tensor& weights,
-              const at::Tensor& gradient, std::span<const dual_edge> edges,
-              const at::Tensor& next);
+              const parameter_layout& layout, const dual_step& step);
 
 } // namespace caps

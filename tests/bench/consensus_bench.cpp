@@ -72,19 +72,21 @@ std::vector<rule> rules() {
      [](vectors& x) { gossip(x.weights, x.received, x.sent, x.next); }},
     {"PDMM-SGD", 3 * e + 3,
      [](vectors& x) {
-       pdmm_sgd({}, 0.01, *x.layout, x.weights, x.gradient, x.edges, x.next);
+       pdmm_sgd({}, 0.01, *x.layout, {x.weights, x.gradient, x.edges, x.next});
      }},
     {"ADMM-SGD", 5 * e + 3,
      [](vectors& x) {
-       admm_sgd({}, 0.01, *x.layout, x.weights, x.gradient, x.edges, x.next);
+       pdmm_sgd({}, 0.01, *x.layout,
+                {x.weights, x.gradient, x.edges, x.next, /*averaging=*/true});
      }},
     {"PDMM-ISVR", 2 * e + 3,
      [](vectors& x) {
-       pdmm_isvr({}, 0.01, x.weights, x.gradient, x.edges, x.next);
+       pdmm_isvr({}, 0.01, {x.weights, x.gradient, x.edges, x.next});
      }},
     {"ADMM-ISVR", 4 * e + 3,
      [](vectors& x) {
-       admm_isvr({}, 0.01, x.weights, x.gradient, x.edges, x.next);
+       pdmm_isvr({}, 0.01,
+                 {x.weights, x.gradient, x.edges, x.next, /*averaging=*/true});
      }},
     {"C-ADMM", e + 5,
      [](vectors& x) {

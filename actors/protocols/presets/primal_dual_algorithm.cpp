@@ -147,8 +147,9 @@ void primal_dual_algorithm::update(peer_node& node) const {
     edges.push_back(edge_to(node, peer));
   // One pass computes the new parameters, and from them each edge's next dual.
   auto gradient = optimizer_direction(node);
-  node.weights_buffer().renew(
-    [&](const at::Tensor& next) { apply_rule(node, gradient, edges, next); });
+  node.weights_buffer().renew([&](const at::Tensor& next) {
+    apply_rule(node, {node.weights(), gradient, edges, next, averaging_});
+  });
   // Keep those duals for `message`, whenever the edge exchanges next.
   for (size_t i = 0; i < edges.size(); ++i)
     neighbors[i].state.buffer("outgoing_dual").commit(edges[i].prepared);

@@ -41,8 +41,6 @@ public:
                     const optimizer_setting& optimizer) const override;
 
 protected:
-  bool is_averaging() const noexcept { return averaging_; }
-
   /// Declares the key `degree`.
   void describe_degree(option_visitor& visitor);
 
@@ -68,11 +66,9 @@ private:
   /// Whether messages also carry the parameters, for a proximal term.
   virtual bool sends_weights() const { return false; }
 
-  /// Writes the updated parameters to `next` and the outgoing duals to `edges`.
-  /// All tensors have shape [P].
-  virtual void apply_rule(peer_node& node, const at::Tensor& gradient,
-                          std::span<const dual_edge> edges,
-                          const at::Tensor& next) const = 0;
+  /// Writes the updated parameters to `step.next` and the outgoing duals to
+  /// `step.edges`. All tensors have shape [P].
+  virtual void apply_rule(peer_node& node, const dual_step& step) const = 0;
 
   dual_edge edge_to(const peer_node& node, peer_neighbor& peer) const;
 

@@ -64,15 +64,9 @@ private:
     return isvr_sign(own, other);
   }
 
-  void apply_rule(peer_node& node, const at::Tensor& gradient,
-                  std::span<const dual_edge> edges,
-                  const at::Tensor& next) const override {
-    auto options = options_of(node.context().communication());
-    auto rate = node.learning_rate();
-    if (is_averaging())
-      caps::admm_isvr(options, rate, node.weights(), gradient, edges, next);
-    else
-      caps::pdmm_isvr(options, rate, node.weights(), gradient, edges, next);
+  void apply_rule(peer_node& node, const dual_step& step) const override {
+    caps::pdmm_isvr(options_of(node.context().communication()),
+                    node.learning_rate(), step);
   }
 
   isvr_options options_of(const exchange_plan& communication) const {

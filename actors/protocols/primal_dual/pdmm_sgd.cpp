@@ -61,17 +61,11 @@ private:
 
   bool sends_weights() const override { return options_.rho > 0; }
 
-  void apply_rule(peer_node& node, const at::Tensor& gradient,
-                  std::span<const dual_edge> edges,
-                  const at::Tensor& next) const override {
+  void apply_rule(peer_node& node, const dual_step& step) const override {
     auto rule = options_;
     rule.degree = common_degree(node.context().communication());
-    auto rate = node.learning_rate();
-    const auto& layout = node.context().parameters().layout();
-    if (is_averaging())
-      caps::admm_sgd(rule, rate, layout, node.weights(), gradient, edges, next);
-    else
-      caps::pdmm_sgd(rule, rate, layout, node.weights(), gradient, edges, next);
+    caps::pdmm_sgd(rule, node.learning_rate(),
+                   node.context().parameters().layout(), step);
   }
 
   pdmm_sgd_options options_;

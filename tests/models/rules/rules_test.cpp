@@ -98,19 +98,21 @@ const std::vector<named_rule> rules{
    }},
   {"pdmm_sgd",
    [](const vectors& x, const at::Tensor& next) {
-     caps::pdmm_sgd({}, 0.01, layout, x.weights, x.gradient, x.edges, next);
+     caps::pdmm_sgd({}, 0.01, layout, {x.weights, x.gradient, x.edges, next});
    }},
   {"admm_sgd",
    [](const vectors& x, const at::Tensor& next) {
-     caps::admm_sgd({}, 0.01, layout, x.weights, x.gradient, x.edges, next);
+     caps::pdmm_sgd({}, 0.01, layout,
+                    {x.weights, x.gradient, x.edges, next, /*averaging=*/true});
    }},
   {"pdmm_isvr",
    [](const vectors& x, const at::Tensor& next) {
-     caps::pdmm_isvr({}, 0.1, x.weights, x.gradient, x.edges, next);
+     caps::pdmm_isvr({}, 0.1, {x.weights, x.gradient, x.edges, next});
    }},
   {"admm_isvr",
    [](const vectors& x, const at::Tensor& next) {
-     caps::admm_isvr({}, 0.1, x.weights, x.gradient, x.edges, next);
+     caps::pdmm_isvr(
+       {}, 0.1, {x.weights, x.gradient, x.edges, next, /*averaging=*/true});
    }},
   {"c_admm",
    [](const vectors& x, const at::Tensor& next) {
@@ -269,24 +271,26 @@ TEST_CASE("dual rules skip undefined outputs", "[rules]") {
     edge.parameters = at::Tensor{};
   }
   auto next = at::zeros_like(all.weights);
-  caps::pdmm_isvr({}, 0.1, all.weights, all.gradient, all.edges, next);
-  caps::pdmm_isvr({}, 0.1, some.weights, some.gradient, some.edges,
-                  some.weights);
+  caps::pdmm_isvr({}, 0.1, {all.weights, all.gradient, all.edges, next});
+  caps::pdmm_isvr({}, 0.1,
+                  {some.weights, some.gradient, some.edges, some.weights});
   CHECK(at::equal(next, some.weights));
   caps::pdmm_sgd_options no_proximity{.rho = 0};
-  CHECK_NOTHROW(caps::pdmm_sgd(no_proximity, 0.1, layout, some.weights,
-                               some.gradient, some.edges, some.weights));
+  CHECK_NOTHROW(
+    caps::pdmm_sgd(no_proximity, 0.1, layout,
+                   {some.weights, some.gradient, some.edges, some.weights}));
 }
 
 TEST_CASE("a node without neighbors does an SGD step", "[rules]") {
   vectors operands{at::kDouble};
   auto expected = operands.weights.sub(operands.gradient.mul(0.125));
   auto next = at::zeros_like(operands.weights);
-  caps::pdmm_sgd({}, 0.125, layout, operands.weights, operands.gradient, {},
-                 next);
+  caps::pdmm_sgd({}, 0.125, layout,
+                 {operands.weights, operands.gradient, {}, next});
   check_close(next, expected, 1e-15);
-  caps::admm_isvr({.piw = 2}, 0.125, operands.weights, operands.gradient, {},
-                  next);
+  caps::pdmm_isvr(
+    {.piw = 2}, 0.125,
+    {operands.weights, operands.gradient, {}, next, /*averaging=*/true});
   check_close(next, expected, 1e-15);
   caps::c_admm({.mu = 8}, operands.weights, operands.gradient, {},
                at::zeros_like(operands.weights), next);
@@ -318,9 +322,9 @@ TEST_CASE("an elastic pull moves node and center by the same distance",
 TEST_CASE("rules refuse parameters out of range", "[rules]") {
   vectors operands{at::kDouble};
   auto isvr = [&](double piw, int64_t steps, double lr) {
-    caps::pdmm_isvr({.piw = piw, .steps_per_round = steps}, lr,
-                    operands.weights, operands.gradient, operands.edges,
-                    operands.weights);
+    caps::pdmm_isvr(
+      {.piw = piw, .steps_per_round = steps}, lr,
+      {operands.weights, operands.gradient, operands.edges, operands.weights});
   };
   CHECK_THROWS_WITH(isvr(2, 1, 0.1),
                     contains("piw 2 with 1 steps per round and 4 neighbors")
@@ -333,8 +337,9 @@ TEST_CASE("rules refuse parameters out of range", "[rules]") {
   CHECK_NOTHROW(isvr(2, 8, 0.1));
 
   auto pdmm = [&](caps::pdmm_sgd_options options, double lr) {
-    caps::pdmm_sgd(options, lr, layout, operands.weights, operands.gradient,
-                   operands.edges, operands.weights);
+    caps::pdmm_sgd(
+      options, lr, layout,
+      {operands.weights, operands.gradient, operands.edges, operands.weights});
   };
   CHECK_THROWS_WITH(pdmm({.mu = 0}, 0.1), contains("mu is 0"));
   CHECK_THROWS_WITH(pdmm({.eta = -1}, 0.1), contains("eta is -1"));
@@ -364,9 +369,9 @@ TEST_CASE("rules reject mismatched vectors", "[rules]") {
   vectors operands{at::kDouble};
   caps::parameter_layout other;
   other.add("w", {3}, caps::parameter_role::matrix);
-  CHECK_THROWS_WITH(caps::pdmm_sgd({}, 0.1, other, operands.weights,
-                                   operands.gradient, operands.edges,
-                                   operands.weights),
+  CHECK_THROWS_WITH(caps::pdmm_sgd({}, 0.1, other,
+                                   {operands.weights, operands.gradient,
+                                    operands.edges, operands.weights}),
                     contains("but the model has 3"));
 }
 

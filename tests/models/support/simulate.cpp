@@ -178,19 +178,20 @@ void local_step(const reference& ref, node& self, int64_t id) {
       y.parameters = w.clone();
   } else if (ref.runs("pdmm_sgd")) {
     dual_step_of(self, id, pdmm_sgd_sign, [&](const auto& edges) {
-      pdmm_sgd(pdmm, 1 / h.mu, *ref.layout, w, g, edges, w);
+      pdmm_sgd(pdmm, 1 / h.mu, *ref.layout, {w, g, edges, w});
     });
   } else if (ref.runs("admm_sgd")) {
     dual_step_of(self, id, pdmm_sgd_sign, [&](const auto& edges) {
-      admm_sgd(pdmm, 1 / h.mu, *ref.layout, w, g, edges, w);
+      pdmm_sgd(pdmm, 1 / h.mu, *ref.layout,
+               {w, g, edges, w, /*averaging=*/true});
     });
   } else if (ref.runs("pdmm_isvr")) {
     dual_step_of(self, id, isvr_sign, [&](const auto& edges) {
-      pdmm_isvr(isvr, h.learning_rate, w, g, edges, w);
+      pdmm_isvr(isvr, h.learning_rate, {w, g, edges, w});
     });
   } else if (ref.runs("admm_isvr")) {
     dual_step_of(self, id, isvr_sign, [&](const auto& edges) {
-      admm_isvr(isvr, h.learning_rate, w, g, edges, w);
+      pdmm_isvr(isvr, h.learning_rate, {w, g, edges, w, /*averaging=*/true});
     });
   } else {
     throw std::runtime_error(ref.name + ": unknown protocol " + ref.protocol);
