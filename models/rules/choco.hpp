@@ -2,8 +2,6 @@
 
 #include <ATen/core/Tensor.h>
 
-#include <span>
-
 namespace caps {
 
 // Update rule of CHOCO-SGD (Koloskova, Stich and Jaggi, "Decentralized
@@ -28,19 +26,18 @@ namespace caps {
 // / W, with W = sum_j w_ij. It adds (w_ij/W) q_j to m and passes m with weight
 // W as the only neighbor.
 
-/// Applies the CHOCO consensus step to tensors of shape [P], in one pass over
-/// memory:
+/// Adds one neighbor's term of the CHOCO consensus step to tensors of shape
+/// [P], in one pass over memory:
 ///
-///     next = half + step_size sum_j weights[j] (copies[j] - public_copy)
+///     next = half + step_size weight (their_copy - own_copy)
 ///
 /// Subtracts first, so that neighbors with symmetric weights move by exactly
 /// opposite amounts.
 /// @param next output; may alias `half`, but no other input
 /// @throws input_error if `step_size` (gamma) is outside (0, 1]
-/// @throws error unless each copy has a weight and matches `half`
-void choco_average(const at::Tensor& half, const at::Tensor& public_copy,
-                   std::span<const at::Tensor> copies,
-                   std::span<const double> weights, double step_size,
-                   const at::Tensor& next);
+/// @throws error if the tensors do not match
+void choco_average(const at::Tensor& half, const at::Tensor& own_copy,
+                   const at::Tensor& their_copy, double weight,
+                   double step_size, const at::Tensor& next);
 
 } // namespace caps

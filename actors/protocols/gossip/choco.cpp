@@ -136,8 +136,7 @@ private:
       auto theirs = copies.replica_of(i, field);
       if (neighbors_.is_active(i) && own.defined() && theirs.defined())
         node().parameters().weights().renew([&](const at::Tensor& next) {
-          choco_average(weights(), own, {&theirs, 1}, {&from.weight, 1},
-                        step_size_, next);
+          choco_average(weights(), own, theirs, from.weight, step_size_, next);
         });
     }
     train(1, &choco_peer::exchange);

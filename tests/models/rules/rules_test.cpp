@@ -147,9 +147,8 @@ const std::vector<named_rule> rules{
    }},
   {"choco_average",
    [](const vectors& operands, const at::Tensor& next) {
-     std::vector<double> shares(operands.received.size(), 0.125);
      caps::choco_average(operands.weights, operands.multiplier,
-                         operands.received, shares, 0.75, next);
+                         operands.received[0], 0.125, 0.75, next);
    }},
 };
 
