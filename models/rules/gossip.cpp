@@ -1,7 +1,6 @@
 // Applies the averaging step of gossip SGD (reference implementation of Niwa et
 // al., KDD 2020): w = (w + received[j]) / 2 for each neighbor j in turn.
-// `sent[j]` receives w as it is after averaging with neighbor j, unless that
-// tensor is undefined.
+// `sent[j]` receives w as it is after averaging with neighbor j.
 
 #include "models/rules/gossip.hpp"
 
@@ -9,8 +8,6 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
-#include <optional>
 #include <tuple>
 #include <vector>
 
@@ -39,25 +36,19 @@ void gossip(const at::Tensor& weights, std::span<const at::Tensor> received,
                  return std::tuple_cat(std::tuple{w}, means);
                });
   };
-  if (std::ranges::all_of(sent, &at::Tensor::defined)
-      && dispatch_degree(sent.size(), in_one_pass))
+  if (dispatch_degree(sent.size(), in_one_pass))
     return;
   // Otherwise, work block by block. Each average is written straight into its
   // neighbor's output, from which the next one reads.
   std::vector<flat_view> others(received.begin(), received.end());
-  std::vector<std::optional<flat_view>> copies(sent.size());
-  for (size_t j = 0; j < sent.size(); ++j)
-    if (sent[j].defined())
-      copies[j] = flat_view{sent[j]};
+  std::vector<flat_view> outputs(sent.begin(), sent.end());
   for_each_block(result, [&](element_range block) {
     const auto* current = &own;
     for (size_t j = 0; j < others.size(); ++j) {
-      const auto* target = copies[j] ? &*copies[j] : &result;
-      fused_pass(block, into(*target), from(*current, others[j]), middle);
-      current = target;
+      fused_pass(block, into(outputs[j]), from(*current, others[j]), middle);
+      current = &outputs[j];
     }
-    if (current != &result)
-      fused_pass(block, into(result), from(*current), [](auto w) { return w; });
+    fused_pass(block, into(result), from(*current), [](auto w) { return w; });
   });
 }
 

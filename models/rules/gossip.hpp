@@ -10,7 +10,7 @@ namespace caps {
 /// et al., KDD 2020): w = (w + received[j]) / 2 for each neighbor j in turn.
 /// Makes one pass over tensors of shape [P].
 /// @param sent outputs: `sent[j]` is set to w after averaging with neighbor j,
-///   for the caller to send to j; undefined tensors are skipped
+///   for the caller to send to j
 /// @param next receives the final w; may alias `weights`
 /// @throws error if `sent` and `received` differ in size or the tensors do not
 ///   match

@@ -249,18 +249,6 @@ TEST_CASE("in C-ADMM, doubling rho equals duplicating each neighbor",
   check_close(two_edges.multiplier, operands.multiplier, 1e-14);
 }
 
-TEST_CASE("gossip skips undefined outputs", "[rules]") {
-  vectors all{at::kDouble};
-  vectors some{at::kDouble};
-  some.sent[0] = some.sent[3] = at::Tensor{};
-  caps::gossip(all.weights, all.received, all.sent, all.weights);
-  caps::gossip(some.weights, some.received, some.sent, some.weights);
-  CHECK(at::equal(some.weights, all.weights));
-  CHECK(at::equal(some.sent[1], all.sent[1]));
-  CHECK(at::equal(some.sent[2], all.sent[2]));
-  CHECK(at::equal(all.sent[3], all.weights));
-}
-
 TEST_CASE("dual rules skip undefined outputs", "[rules]") {
   vectors all{at::kDouble};
   vectors some{at::kDouble};
