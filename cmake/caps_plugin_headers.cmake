@@ -34,7 +34,6 @@ function(caps_plugin_headers root result)
     models/compression/packed_indices.hpp
     models/compression/packed_ranges.hpp
     models/compression/selection.hpp
-    models/compression/sparse_indexing.hpp
     models/compression/stream_size.hpp)
   set(found)
   while(pending)

@@ -63,7 +63,6 @@ caps_sources(kernels GROUP compression
   compression/powersgd.cpp
   compression/quantize8.cpp
   compression/selection.cpp
-  compression/sparse_indexing.cpp
   compression/sparse_mean.cpp
   compression/sparsifiers.cpp
   compression/value_format.cpp

@@ -12,6 +12,7 @@
 #include "models/kernels/fused_pass.hpp"
 
 #include <ATen/ops/empty.h>
+#include <ATen/ops/tensor.h>
 
 #include <fmt/format.h>
 
@@ -315,6 +316,13 @@ std::vector<int32_t> random_elements(uint64_t seed, int64_t count,
       result.push_back(static_cast<int32_t>(static_cast<int64_t>(k) * bits
                                             + std::countr_zero(word)));
   return result;
+}
+
+at::Tensor random_index_tensor(uint64_t seed, int64_t count, int64_t numel,
+                               at::Device device) {
+  auto drawn = random_elements(seed, count, numel);
+  std::vector<int64_t> positions{drawn.begin(), drawn.end()};
+  return at::tensor(positions, at::kLong).to(device);
 }
 
 } // namespace caps

@@ -45,4 +45,9 @@ selection largest_elements(const at::Tensor& input, int64_t count);
 std::vector<int32_t> random_elements(uint64_t seed, int64_t count,
                                      int64_t numel);
 
+/// Like `random_elements`, as a 1-D int64 tensor on `device`. The protocol
+/// SPARTA averages only such a subset of the parameters at a time.
+at::Tensor random_index_tensor(uint64_t seed, int64_t count, int64_t numel,
+                               at::Device device);
+
 } // namespace caps

@@ -13,7 +13,6 @@
 #include "actors/protocols/groups/neighbors/neighbor_group.hpp"
 #include "actors/protocols/presets/role_protocol.hpp"
 #include "models/compression/selection.hpp"
-#include "models/compression/sparse_indexing.hpp"
 
 #include <ATen/ops/empty_like.h>
 

@@ -2,7 +2,6 @@
 
 #include "messages/base/random_stream.hpp"
 #include "models/compression/selection.hpp"
-#include "models/compression/sparse_indexing.hpp"
 #include "models/kernels/linear_sum.hpp"
 #include "models/mixing/mixing.hpp"
 #include "models/optim/adam.hpp"
