@@ -8,7 +8,7 @@
 #include "models/compression/varint.hpp"
 #include "models/kernels/vector_loop.hpp"
 
-#include <ATen/ops/empty.h>
+#include <ATen/ops/tensor.h>
 
 #include <fmt/format.h>
 
@@ -21,7 +21,7 @@ at::Tensor pack_shapes(std::span<const matrix_factors> matrices) {
   for (const auto& matrix : matrices)
     for (auto number : {matrix.rows, matrix.columns, matrix.rank})
       append_varint(bytes, number);
-  return byte_tensor(bytes);
+  return at::tensor(bytes, at::kByte);
 }
 
 std::vector<matrix_factors> unpack_shapes(const at::Tensor& bytes,

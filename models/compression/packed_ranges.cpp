@@ -6,6 +6,8 @@
 #include "messages/base/errors.hpp"
 #include "models/compression/varint.hpp"
 
+#include <ATen/ops/tensor.h>
+
 #include <fmt/format.h>
 
 namespace caps {
@@ -21,7 +23,7 @@ at::Tensor pack_ranges(std::span<const element_range> ranges) {
       end += ranges[i].numel;
     append_varint(bytes, end - first);
   }
-  return byte_tensor(bytes);
+  return at::tensor(bytes, at::kByte);
 }
 
 std::vector<element_range> unpack_ranges(const at::Tensor& bytes,

@@ -5,11 +5,7 @@
 
 #include "messages/base/errors.hpp"
 
-#include <ATen/ops/empty.h>
-
 #include <fmt/format.h>
-
-#include <algorithm>
 
 namespace caps {
 
@@ -31,12 +27,6 @@ int64_t varint_reader::next() {
     throw error(
       fmt::format("truncated or overlong varint in the packed {}", subject_));
   return static_cast<int64_t>(*result);
-}
-
-at::Tensor byte_tensor(const std::vector<uint8_t>& bytes) {
-  auto result = at::empty({static_cast<int64_t>(bytes.size())}, at::kByte);
-  std::ranges::copy(bytes, result.data_ptr<uint8_t>());
-  return result;
 }
 
 } // namespace caps

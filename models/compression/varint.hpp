@@ -64,7 +64,4 @@ private:
   std::string_view subject_;
 };
 
-/// Copies `bytes` into a 1-D Byte tensor.
-at::Tensor byte_tensor(const std::vector<uint8_t>& bytes);
-
 } // namespace caps
