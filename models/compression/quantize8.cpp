@@ -17,7 +17,6 @@
 #include <array>
 #include <iterator>
 #include <limits>
-#include <optional>
 #include <span>
 
 namespace caps {
@@ -96,11 +95,7 @@ public:
 
   compressed_vector compress(const at::Tensor& input,
                              random_stream& stream) const override {
-    check_vector(input);
-    std::optional<stochastic_rounding::seeds> seeds;
-    if (rounding_ == "stochastic")
-      seeds = stochastic_rounding::draw_seeds(stream);
-    auto on_host = input.cpu();
+    auto on_host = host_vector(input);
     auto n = on_host.numel();
     auto blocks = n / block_ + (n % block_ == 0 ? 0 : 1);
     compressed_vector result{.kind = compression_kind::quantize8,
@@ -109,9 +104,9 @@ public:
                              .scales = at::empty({blocks}, on_host.options()),
                              .block = block_};
     if (on_host.scalar_type() == at::kFloat)
-      quantize<float>(on_host, seeds, result);
+      quantize<float>(on_host, stream, result);
     else
-      quantize<double>(on_host, seeds, result);
+      quantize<double>(on_host, stream, result);
     return result;
   }
 
@@ -119,14 +114,13 @@ public:
 
 private:
   template <class T>
-  void quantize(const at::Tensor& input,
-                const std::optional<stochastic_rounding::seeds>& seeds,
+  void quantize(const at::Tensor& input, random_stream& stream,
                 const compressed_vector& result) const {
     auto in = input.data_ptr<T>();
     auto level = result.values.data_ptr<uint8_t>();
     auto scale = result.scales.data_ptr<T>();
-    if (seeds)
-      round_blocks(in, result.numel, block_, stochastic_rounding{*seeds}, scale,
+    if (rounding_ == "stochastic")
+      round_blocks(in, result.numel, block_, stochastic_rounding{stream}, scale,
                    level);
     else
       round_blocks(in, result.numel, block_, nearest{}, scale, level);

@@ -26,16 +26,11 @@ uint8_t level_of(T scaled) {
 /// two elements. The number of draws depends only on the element count.
 class stochastic_rounding {
 public:
-  using seeds = std::array<uint32_t, 32>;
-
-  static seeds draw_seeds(random_stream& stream) {
-    seeds result;
-    for (auto& seed : result)
+  /// Seeds the generators from `stream`.
+  explicit stochastic_rounding(random_stream& stream) {
+    for (auto& seed : numbers_)
       seed = static_cast<uint32_t>(stream.next() >> 32) | 1; // 0 would stay 0
-    return result;
   }
-
-  explicit stochastic_rounding(const seeds& first) : numbers_(first) {}
 
   /// Sets `level[i]` to values[i] * steps + 128, rounded.
   /// @param steps levels per unit: just under 127 over the largest magnitude
@@ -63,7 +58,7 @@ public:
   }
 
 private:
-  static constexpr int64_t generators = std::ssize(seeds{});
+  static constexpr int64_t generators = 32;
   /// Elements for which each generator draws once.
   static constexpr int64_t batch_size = 2 * generators;
 
@@ -93,7 +88,7 @@ private:
     return std::bit_cast<float>(std::bit_cast<uint32_t>(128.F) | fraction);
   }
 
-  seeds numbers_;
+  std::array<uint32_t, generators> numbers_;
 };
 
 } // namespace caps
