@@ -113,8 +113,8 @@ public:
       // This fuses the general case below into one loop. It is charged like
       // `select`, for reading two vectors.
       count_passes(2, unsent);
-      return below_threshold(add_unsent(
-        unsent, {update.values, update.weights, rate}, regions_, digits));
+      return below_threshold(add_unsent(unsent, update.values, update.weights,
+                                        rate, regions_, digits));
     }
     unsent.add_(update.values);
     // The effect on the weights is unknown, so only zeros count as unchanged.

@@ -167,14 +167,14 @@ std::vector<double> unchanged_percent(const at::Tensor& now,
 }
 
 std::vector<double> add_unsent(const at::Tensor& unsent,
-                               const unsent_step& step,
+                               const at::Tensor& gradient,
+                               const at::Tensor& weights, double learning_rate,
                                std::span<const element_range> regions,
                                rounding_digits digits) {
   // Add the gradient to the residual `unsent`, and count the weights that an
   // SGD step along that sum would leave unchanged.
-  auto add_and_count = [&, c = coefficient{-step.learning_rate}](auto equal) {
-    return percents(regions, into(unsent),
-                    from(unsent, step.gradient, step.weights),
+  auto add_and_count = [&, c = coefficient{-learning_rate}](auto equal) {
+    return percents(regions, into(unsent), from(unsent, gradient, weights),
                     [=](auto kept, auto fresh, auto w) {
                       auto r = kept + fresh;
                       return std::tuple{r, equal(w + c * r, w)};

@@ -54,19 +54,13 @@ unchanged_percent(const at::Tensor& now, const at::Tensor& before,
                   rounding_digits digits = {},
                   wire_precision precision = wire_precision::exact);
 
-/// Inputs of the hypothetical SGD step in `add_unsent`.
-struct unsent_step {
-  const at::Tensor& gradient;
-  const at::Tensor& weights;
-  double learning_rate = 0;
-};
-
 /// Adds the gradient to the residual `unsent`. Returns for each region the
 /// percentage of parameters that w - learning_rate * unsent leaves unchanged.
 /// Makes one pass; the regions must cover the vector.
 /// @throws error if the tensors or regions do not match
 std::vector<double> add_unsent(const at::Tensor& unsent,
-                               const unsent_step& step,
+                               const at::Tensor& gradient,
+                               const at::Tensor& weights, double learning_rate,
                                std::span<const element_range> regions,
                                rounding_digits digits = {});
 

@@ -234,7 +234,7 @@ TEST_CASE("detection uses the accumulated unsent gradient",
     auto after = weights + -0.25 * sum;
     auto version = unsent._version();
     auto found
-      = caps::add_unsent(unsent, {gradient, weights, 0.25}, regions, digits);
+      = caps::add_unsent(unsent, gradient, weights, 0.25, regions, digits);
     CHECK(at::equal(unsent, sum));
     CHECK(unsent._version() > version);
     CHECK(found == caps::unchanged_percent(after, weights, regions, digits));
@@ -252,7 +252,7 @@ TEST_CASE("detection rejects mismatched vectors", "[change_detection]") {
   CHECK_THROWS_AS(caps::count_changes(x, x, {}, x), caps::error);
   CHECK_THROWS_AS(caps::most_changed_samples(x, regions, 1), caps::error);
   CHECK_THROWS_AS(caps::chosen_ranges(regions, {true}), caps::error);
-  CHECK_THROWS_AS(caps::add_unsent(x, {x, other, 1}, regions), caps::error);
+  CHECK_THROWS_AS(caps::add_unsent(x, x, other, 1, regions), caps::error);
 }
 
 } // namespace change_detection_test
