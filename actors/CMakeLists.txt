@@ -6,9 +6,9 @@ caps_sources(actors GROUP core
   protocols/core/attributed.cpp
   protocols/core/channel.cpp
   protocols/core/channel_timers.cpp
+  protocols/core/codec.cpp
   protocols/core/collective_id.cpp
   protocols/core/compressed_payload.cpp
-  protocols/core/compression_metrics.cpp
   protocols/core/continuation.cpp
   protocols/core/field_types.cpp
   protocols/core/gradient_fields.cpp

@@ -8,6 +8,8 @@
 
 namespace caps {
 
+struct compression_stats;
+
 /// The interface through which a role compresses its messages of one kind. Each
 /// message is encoded once, however often it is transmitted, and decoded once,
 /// just before a handler gets it.
@@ -38,5 +40,13 @@ public:
   /// Saves or restores the codec's state for a snapshot.
   virtual void visit_state(state_visitor& visitor) = 0;
 };
+
+/// Appends compression statistics as the protocol metrics `bytes_saved`,
+/// `skipped_share` (the fraction of each layer's elements that was not sent)
+/// and `skip_threshold` (the compressor's current limit for skipping, in
+/// percent of unchanged elements). All counts are totals since training
+/// started.
+void add_metrics(const compression_stats& stats,
+                 std::vector<metric_value>& metrics);
 
 } // namespace caps

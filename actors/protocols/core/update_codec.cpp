@@ -12,7 +12,6 @@
 
 #include "actors/protocols/core/update_codec.hpp"
 
-#include "actors/protocols/core/compression_metrics.hpp"
 #include "actors/protocols/core/gradient_fields.hpp"
 #include "models/tensor/memory_traffic.hpp"
 #include "models/tensor/state_values.hpp"

@@ -9,7 +9,6 @@
 
 #include "actors/protocols/groups/neighbors/replica_codec.hpp"
 
-#include "actors/protocols/core/compression_metrics.hpp"
 #include "models/kernels/fused_pass.hpp"
 #include "models/tensor/state_values.hpp"
 #include "models/training/gradient.hpp"

@@ -13,7 +13,6 @@
 
 #include "actors/protocols/core/buffer_fields.hpp"
 #include "actors/protocols/core/compressed_payload.hpp"
-#include "actors/protocols/core/compression_metrics.hpp"
 #include "actors/protocols/core/gradient_fields.hpp"
 #include "actors/protocols/core/group_sizes.hpp"
 #include "actors/protocols/core/state_table.hpp"

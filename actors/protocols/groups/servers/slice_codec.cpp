@@ -6,7 +6,6 @@
 
 #include "actors/protocols/groups/servers/slice_codec.hpp"
 
-#include "actors/protocols/core/compression_metrics.hpp"
 #include "models/tensor/state_values.hpp"
 #include "models/training/gradient.hpp"
 

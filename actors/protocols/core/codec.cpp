@@ -1,10 +1,8 @@
-// Appends compression statistics as the protocol metrics `bytes_saved`,
-// `skipped_share` (per layer) and `skip_threshold`. `skipped_share` is the
-// fraction of a layer's elements that the compressor has not sent.
-// `skip_threshold` is its current limit for skipping, in percent of unchanged
-// elements. All counts are totals since training started.
+// Reports what a role's codecs have saved, as protocol metrics.
 
-#include "actors/protocols/core/compression_metrics.hpp"
+#include "actors/protocols/core/codec.hpp"
+
+#include "models/compression/stream_compressor.hpp"
 
 namespace caps {
 
