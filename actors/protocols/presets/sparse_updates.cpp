@@ -4,7 +4,6 @@
 
 #include "actors/protocols/presets/sparse_updates.hpp"
 
-#include "actors/protocols/groups/ring/ring_group.hpp"
 #include "models/compression/sparse_mean.hpp"
 #include "models/tensor/state_values.hpp"
 
@@ -17,9 +16,11 @@
 namespace caps {
 
 sparse_updates::sparse_updates(parameter_vector& parameters,
-                               const sparse_update_options& options)
-  : options_(options), compressor_(parameters.layout(), options.compression,
-                                   parameters.weights().read().options()),
+                               const sparse_update_options& options,
+                               aggregation_rule rule)
+  : error_decay_(options.error_decay), rule_(std::move(rule)),
+    compressor_(parameters.layout(), options.compression,
+                parameters.weights().read().options()),
     error_(parameters.layout().numel(), parameters.weights().read().options()) {
 }
 
@@ -30,7 +31,7 @@ sparse_message sparse_updates::compress(const at::Tensor& update,
   // memory: reading the update, and reading and writing the error.
   count_passes(3, unsent);
   count_compression(unsent);
-  unsent.mul_(options_.error_decay).add_(update, factor);
+  unsent.mul_(error_decay_).add_(update, factor);
   auto packed = compressor_.pack(unsent);
   // Subtract exactly what the receivers will decode, so that the quantization
   // error is fed back too.
@@ -58,7 +59,7 @@ at::Tensor sparse_updates::mean(
     }
   }
   return compressor_.from_chunks(
-    sparse_mean(updates, error_.read().numel(), options_.aggregation));
+    sparse_mean(updates, error_.read().numel(), rule_));
 }
 
 void sparse_updates::visit_state(state_visitor& visitor) {
@@ -84,22 +85,18 @@ void sparse_ring_factory::describe(option_visitor& visitor) {
     "error_decay", updates_.error_decay, between(0, 1),
     "factor by which a node multiplies the unsent remainder of its earlier "
     "updates before adding a new one; 1 keeps all of it, and 0 discards it");
-  updates_.route.describe_edges(visitor);
-  updates_.aggregation.describe(visitor);
+  ring_.allreduce.describe_edges(visitor);
+  ring_.aggregation.describe(visitor);
 }
 
 /// The options that a fork or a resumed run must not change, because messages
 /// in flight depend on them.
 std::map<std::string, int64_t> sparse_ring_factory::fixed_options() const {
   const auto& format = updates_.compression;
-  auto result = updates_.route.fixed_options(local_steps());
+  auto result = ring_factory::fixed_options();
   result.insert(
     {{"chunk", format.chunk}, {"top_k", format.top_k}, {"bits", format.bits}});
   return result;
-}
-
-used_settings sparse_ring_factory::uses(const exchange_plan&) const {
-  return used_on_ring();
 }
 
 round_cost sparse_ring_factory::cost(const node_setting& node) const {
@@ -133,10 +130,6 @@ std::vector<field_size> sparse_ring_factory::field_sizes() const {
       {.name = name, .elements = elements, .needs_shapes = false});
   }
   return as_optional(std::move(result));
-}
-
-void sparse_ring_factory::check(const node_setting& node) const {
-  updates_.aggregation.check(node.nodes, "the ring");
 }
 
 } // namespace caps

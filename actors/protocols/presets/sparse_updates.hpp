@@ -1,8 +1,7 @@
 #pragma once
 
-#include "actors/node/protocol.hpp"
 #include "actors/protocols/core/incoming.hpp"
-#include "actors/protocols/groups/ring/ring_options.hpp"
+#include "actors/protocols/groups/ring/ring_factory.hpp"
 #include "models/compression/chunked_top_k.hpp"
 #include "models/rules/aggregation.hpp"
 #include "models/tensor/parameter_vector.hpp"
@@ -24,9 +23,6 @@ struct sparse_update_options {
   chunked_top_k_options compression;
   /// The factor by which the unsent remainder is multiplied in each round.
   double error_decay = 1;
-  aggregation_rule aggregation{};
-  /// How the messages travel. Only `collective` and `order` apply.
-  allreduce_options route{};
 };
 
 /// The elements or DCT coefficients that a node has selected, in the format of
@@ -47,7 +43,7 @@ CAPS_MESSAGE(sparse_message, indices, values, levels)
 class sparse_updates {
 public:
   sparse_updates(parameter_vector& parameters,
-                 const sparse_update_options& options);
+                 const sparse_update_options& options, aggregation_rule rule);
 
   /// Returns the message C(e) for e <- error_decay e + factor update, and keeps
   /// e - C(e).
@@ -63,24 +59,22 @@ public:
   void visit_state(state_visitor& visitor);
 
 private:
-  sparse_update_options options_;
+  double error_decay_;
+  aggregation_rule rule_;
   chunked_top_k compressor_;
   flat_buffer error_;
 };
 
 /// The common options and settings of protocols that all-gather
-/// `sparse_updates` on a ring, once in `local_steps`.
-class sparse_ring_factory : public protocol_factory {
+/// `sparse_updates` on a ring, once in `local_steps`. Of `ring_`, they set only
+/// the aggregation rule, the `collective` and the `order`.
+class sparse_ring_factory : public ring_factory<> {
 public:
   void describe(option_visitor& visitor) override;
-  bool forms_ring() const final { return true; }
-  ring_requirements ring() const final { return updates_.route.requirements(); }
   std::map<std::string, int64_t> fixed_options() const final;
-  used_settings uses(const exchange_plan&) const final;
   round_cost cost(const node_setting& node) const final;
   memory_cost memory(const node_setting& node) const override;
   std::vector<field_size> field_sizes() const final;
-  void check(const node_setting& node) const final;
 
 protected:
   explicit sparse_ring_factory(sparse_update_options defaults)

@@ -25,10 +25,10 @@ namespace {
 
 class demo_peer final : public role {
 public:
-  demo_peer(node_context& node, const sparse_update_options& options)
-    : role(node, "demo"), ring_(*this, {.aggregation = options.aggregation,
-                                        .allreduce = options.route}),
-      momentum_(node.parameters(), options) {
+  demo_peer(node_context& node, const ring_options& ring,
+            const sparse_update_options& options)
+    : role(node, "demo"), ring_(*this, ring),
+      momentum_(node.parameters(), options, ring.aggregation) {
     declare<&demo_peer::share, &demo_peer::update>();
     // The momentum differs between nodes, so a joining node starts from zero.
     state("momentum", momentum_, never_copied);
@@ -64,7 +64,7 @@ public:
   bool needs_gradients() const override { return true; }
 
   std::unique_ptr<protocol> make(node_context& node) const override {
-    return std::make_unique<demo_peer>(node, updates_);
+    return std::make_unique<demo_peer>(node, ring_, updates_);
   }
 
   bool elastic_membership() const override { return true; }

@@ -27,12 +27,12 @@ namespace {
 
 class sparseloco_peer final : public role {
 public:
-  sparseloco_peer(node_context& node, const sparse_update_options& options,
-                  int64_t local_steps, double outer_lr)
+  sparseloco_peer(node_context& node, const ring_options& ring,
+                  const sparse_update_options& options, int64_t local_steps,
+                  double outer_lr)
     : role(node, "sparseloco"), local_steps_(local_steps), outer_lr_(outer_lr),
-      ring_(*this,
-            {.aggregation = options.aggregation, .allreduce = options.route}),
-      updates_(node.parameters(), options) {
+      ring_(*this, ring),
+      updates_(node.parameters(), options, ring.aggregation) {
     declare<&sparseloco_peer::synchronize, &sparseloco_peer::outer_step>();
     state("anchor", anchor_);
     state("updates", updates_, never_copied);
@@ -95,8 +95,8 @@ public:
   int64_t local_steps() const override { return local_steps_; }
 
   std::unique_ptr<protocol> make(node_context& node) const override {
-    return std::make_unique<sparseloco_peer>(node, updates_, local_steps_,
-                                             outer_lr_);
+    return std::make_unique<sparseloco_peer>(node, ring_, updates_,
+                                             local_steps_, outer_lr_);
   }
 
   memory_cost memory(const node_setting& node) const override {
