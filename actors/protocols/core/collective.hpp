@@ -36,23 +36,25 @@ public:
   /// Averages a vector of shape [P] (one element per parameter) with those of
   /// the group.
   void average(at::Tensor own, continuation_for<averaged> then) {
-    average(std::move(own), owning_role().resolve(std::move(then)));
+    average(std::move(own), owner_.resolve(std::move(then)));
   }
 
   /// Continues with the messages of the members, by ascending id and including
   /// this node's. Compressed fields stay compressed.
   template <class M>
   void all_gather(const M& own, then_gathered<M> then) {
-    all_gather(to_fields(own), owning_role().resolve(std::move(then)));
+    all_gather(to_fields(own), owner_.resolve(std::move(then)));
   }
 
 protected:
+  explicit collective(role_base& owner) : owner_(owner) {}
+
   // Overloads that take a handler's name. That handler finds the result in the
   // field "mean" and in `event::received`, respectively.
   virtual void average(at::Tensor own, continuation then) = 0;
   virtual void all_gather(named_values own, continuation then) = 0;
 
-  virtual const role_base& owning_role() const = 0;
+  role_base& owner_;
 };
 
 } // namespace caps

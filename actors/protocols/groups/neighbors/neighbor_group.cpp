@@ -42,7 +42,7 @@ message to_arrival(node_id from, const protocol_message& kept,
 } // namespace
 
 neighbor_group::neighbor_group(role_base& owner, neighbor_options options)
-  : owner_(owner), node_(owner.node()), options_(std::move(options)),
+  : collective(owner), node_(owner.node()), options_(std::move(options)),
     collected_handler_("neighbors." + options_.kind),
     request_handler_(options_.kind + "_request"),
     edges_(node_.in_neighbors().size()) {

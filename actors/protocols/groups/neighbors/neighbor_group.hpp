@@ -208,8 +208,6 @@ protected:
   void collect(int64_t schedule_step, continuation then);
 
 private:
-  const role_base& owning_role() const override { return owner_; }
-
   enum class operation : uint8_t { none, exchange, average, all_gather };
 
   /// What this node knows about one in-neighbor.
@@ -249,7 +247,6 @@ private:
   at::Tensor corrected_buffers(const buffer_mixer& mix) const;
   void visit_state(state_visitor& visitor);
 
-  role_base& owner_;
   node_context& node_;
   neighbor_options options_;
   /// The handlers for completed waits and for `async` requests.

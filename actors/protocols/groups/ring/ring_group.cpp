@@ -29,7 +29,7 @@
 namespace caps {
 
 ring_group::ring_group(role_base& owner, ring_options options)
-  : owner_(owner), options_(std::move(options)),
+  : collective(owner), options_(std::move(options)),
     fragments_(options_.fragments_of(owner.node().parameters().layout())),
     links_(owner), replica_(owner, links_, operation_,
                             {std::bind_front(&ring_group::apply, this),

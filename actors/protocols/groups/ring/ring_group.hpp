@@ -131,8 +131,6 @@ protected:
                         const at::Tensor& buffers, continuation then);
 
 private:
-  const role_base& owning_role() const override { return owner_; }
-
   /// How the residual of one quantity follows the learning rate.
   struct residual_state {
     residual_scaler scaler;
@@ -168,7 +166,6 @@ private:
   at::Tensor average_buffers(std::vector<message>& members);
   at::Tensor aggregate(std::vector<message> members);
 
-  role_base& owner_;
   ring_options options_;
   std::vector<element_range> fragments_;
   /// One for each fragment, if terms are compressed before the operation.
