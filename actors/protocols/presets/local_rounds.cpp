@@ -131,8 +131,7 @@ public:
   memory_cost memory(const node_setting& node) const override {
     // In model-sized vectors. A `memory_cost` is {`resident`: the peak,
     // `stored`: the size in a snapshot, `compression`: relative message size}.
-    auto outer = optimizer_vectors(
-      std::bind_front(&local_rounds_factory::make_outer, this));
+    auto outer = outer_optimizer_vectors().value_or(0);
     if (has_servers())
       return parameter_server_memory(shared_, node, outer);
     // The parameters from the start of the round, and the pseudo-gradient.
