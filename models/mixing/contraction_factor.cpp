@@ -36,14 +36,6 @@ void add_scaled(numbers& y, double a, const numbers& x) {
     y[i] += a * x[i];
 }
 
-/// Calls `f(i, j, weight)` for each edge from j to i.
-template <class F>
-void for_each_weight(const mixing_matrix& w, F f) {
-  for (size_t i = 0; i < w.graph.size(); ++i)
-    for (size_t k = 0; k < w.graph[i].size(); ++k)
-      f(i, static_cast<size_t>(w.graph[i][k]), w.neighbors[i][k]);
-}
-
 bool doubly_stochastic(const mixing_matrix& w) {
   try {
     check_doubly_stochastic(w);

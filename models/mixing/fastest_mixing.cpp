@@ -46,16 +46,13 @@ public:
   explicit weight_search(const mixing_matrix& start)
     : nodes_(start.graph.size()), edges_at_(nodes_), second_(random_start()),
       last_(random_start()) {
-    for (size_t i = 0; i < nodes_; ++i)
-      for (size_t k = 0; k < start.graph[i].size(); ++k) {
-        auto j = static_cast<size_t>(start.graph[i][k]);
-        if (j < i)
-          continue;
-        edges_at_[i].push_back(edges_.size());
-        edges_at_[j].push_back(edges_.size());
-        auto weight = start.neighbors[i][k];
-        edges_.push_back({i, j, weight, weight});
-      }
+    for_each_weight(start, [this](size_t i, size_t j, double weight) {
+      if (j < i)
+        return;
+      edges_at_[i].push_back(edges_.size());
+      edges_at_[j].push_back(edges_.size());
+      edges_.push_back({i, j, weight, weight});
+    });
   }
 
   /// Takes one subgradient step on the second largest absolute eigenvalue.

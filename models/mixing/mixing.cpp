@@ -168,12 +168,10 @@ mixing_matrix lazy_mixing(mixing_matrix weights) {
 void check_doubly_stochastic(const mixing_matrix& weights) {
   auto rows = weights.self;
   auto columns = weights.self;
-  for (size_t i = 0; i < weights.graph.size(); ++i) {
-    for (size_t k = 0; k < weights.graph[i].size(); ++k) {
-      rows[i] += weights.neighbors[i][k];
-      columns[index(weights.graph[i][k])] += weights.neighbors[i][k];
-    }
-  }
+  for_each_weight(weights, [&](size_t i, size_t j, double weight) {
+    rows[i] += weight;
+    columns[j] += weight;
+  });
   auto check = [&](const std::vector<double>& sums, const char* description) {
     auto worse
       = [](double x, double y) { return std::abs(x - 1) < std::abs(y - 1); };
@@ -188,18 +186,14 @@ void check_doubly_stochastic(const mixing_matrix& weights) {
 }
 
 void check_symmetric(const mixing_matrix& weights) {
-  for (size_t i = 0; i < weights.graph.size(); ++i) {
-    for (size_t k = 0; k < weights.graph[i].size(); ++k) {
-      auto j = weights.graph[i][k];
-      auto there = weights.neighbors[i][k];
-      auto back = weight_between(weights, index(j), i);
-      if (!(std::abs(there - back) <= weight_tolerance))
-        throw input_error(
-          fmt::format("the mixing matrix is not symmetric: node {} gives "
-                      "weight {} to node {}, but the reverse weight is {}",
-                      i, there, j, back));
-    }
-  }
+  for_each_weight(weights, [&](size_t i, size_t j, double there) {
+    auto back = weight_between(weights, j, i);
+    if (!(std::abs(there - back) <= weight_tolerance))
+      throw input_error(
+        fmt::format("the mixing matrix is not symmetric: node {} gives "
+                    "weight {} to node {}, but the reverse weight is {}",
+                    i, there, j, back));
+  });
 }
 
 double spectral_gap(const mixing_matrix& weights) {

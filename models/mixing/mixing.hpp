@@ -22,6 +22,14 @@ struct mixing_matrix {
   std::vector<std::vector<double>> neighbors;
 };
 
+/// Calls `f(i, j, weight)` for each edge from j to i.
+template <class F>
+void for_each_weight(const mixing_matrix& w, F f) {
+  for (size_t i = 0; i < w.graph.size(); ++i)
+    for (size_t k = 0; k < w.graph[i].size(); ++k)
+      f(i, static_cast<size_t>(w.graph[i][k]), w.neighbors[i][k]);
+}
+
 /// Returns the published D-SGD weights: 1/(E + 1) for a node and each of its E
 /// neighbors. Doubly stochastic only on regular graphs.
 mixing_matrix uniform_mixing(adjacency graph);
