@@ -1,9 +1,5 @@
-// The update rule of linearized consensus ADMM (Ling et al. 2015). With r_j the
-// parameters of the node's E neighbors, alpha its `multiplier`, and rho and mu
-// from `c_admm_options`:
-//
-//     alpha = alpha + rho sum_j (w - r_j)
-//     w = (mu w - g - alpha + rho sum_j (w + r_j)) / (mu + 2 rho E)
+// The update rule of linearized consensus ADMM (Ling et al. 2015). The header
+// gives the equations, in which alpha is the node's `multiplier`.
 
 #include "models/rules/c_admm.hpp"
 

@@ -1,11 +1,6 @@
 // The step that the primal-dual methods share (PDMM and ADMM, with SGD or
-// ISVR). With z_j the dual variable last received from neighbor j, r_j its
-// parameters, and a_j the sign of the edge:
-//
-//     average_j = (average_j + z_j) / 2                    (ADMM only)
-//     next = f.weights w + f.gradient g
-//            + sum_j f.dual a_j (z_j or average_j) + sum_j f.parameters r_j
-//     prepared_j = z_j - 2 a_j next                        (to send to j)
+// ISVR). The header gives the equations. z is the dual variable last received
+// from a neighbor, and `prepared` the next one to send to it.
 
 #include "models/rules/dual_edge.hpp"
 

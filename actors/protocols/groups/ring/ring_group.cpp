@@ -517,8 +517,6 @@ void ring_group::observe(const gradient_ready& batch) {
     compression.observe(batch);
 }
 
-/// A finished node cannot be copied from. With elastic membership, the last
-/// step therefore ends with a barrier.
 bool ring_group::delays_last_step() {
   if (!owner_.node().view() || has_passed_barrier_)
     return false;
