@@ -162,7 +162,6 @@ caps_sources(models GROUP training
   training/gaussian_mechanism.cpp
   training/gradient.cpp
   training/landscape/directions.cpp
-  training/landscape/plane_losses.cpp
   training/model_parts.cpp
   training/native_task.cpp
   training/policy_task.cpp

@@ -40,4 +40,15 @@ evaluation task_evaluation::run_all() {
   return result();
 }
 
+evaluation_sum evaluate_in_batches(const task& model, const at::Tensor& weights,
+                                   const at::Tensor& buffers,
+                                   const dataset& data,
+                                   std::span<const int64_t> samples,
+                                   int64_t batch_size) {
+  std::vector<evaluation_sum> sums;
+  for (auto chunk : evaluation_chunks(samples, batch_size))
+    sums.push_back(model.evaluate(weights, buffers, data, chunk, /*top=*/1));
+  return combine(sums);
+}
+
 } // namespace caps

@@ -46,4 +46,12 @@ private:
   named_metrics whole_set_metrics_;
 };
 
+/// Evaluates `samples` batch by batch on the calling thread, without the
+/// metrics that need all samples at once. Thread-safe and deterministic.
+evaluation_sum evaluate_in_batches(const task& model, const at::Tensor& weights,
+                                   const at::Tensor& buffers,
+                                   const dataset& data,
+                                   std::span<const int64_t> samples,
+                                   int64_t batch_size);
+
 } // namespace caps

@@ -8,7 +8,7 @@
 #include "messages/base/errors.hpp"
 #include "messages/base/options.hpp"
 #include "models/kernels/digest.hpp"
-#include "models/training/landscape/plane_losses.hpp"
+#include "models/training/task_evaluation.hpp"
 #include "runtime/os/jobs.hpp"
 #include "runtime/reporting/outputs/output_directory.hpp"
 
@@ -132,10 +132,19 @@ std::string describe(const landscape_inputs& inputs,
   return result.dump(2) + "\n";
 }
 
+/// Evaluates the parameters at (a, b). Every point uses the same samples and
+/// the same buffers (BatchNorm statistics).
+evaluation_sum evaluate_plane_point(const landscape_inputs& inputs,
+                                    const landscape_plan& plan, double a,
+                                    double b) {
+  return evaluate_in_batches(*inputs.model, point_of(plan.plane, a, b),
+                             inputs.buffers, *inputs.data, plan.indices,
+                             inputs.batch_size);
+}
+
 /// Computes the missing rows, with one job per grid point.
-void compute_rows(const plane_losses& losses, const landscape_plan& plan,
-                  const data_shape& shape, grid_file& to,
-                  const landscape_run& options) {
+void compute_rows(const landscape_inputs& inputs, const landscape_plan& plan,
+                  grid_file& to, const landscape_run& options) {
   struct pending_row {
     int64_t row;
     /// The number of points that are still missing. The job that computes the
@@ -152,10 +161,11 @@ void compute_rows(const plane_losses& losses, const landscape_plan& plan,
   auto compute_point = [&](size_t i) {
     auto& pending = rows[i / width];
     auto column = i % width;
-    auto sum = losses.at(plan.alpha.at(static_cast<int64_t>(column)),
-                         plan.beta.at(pending.row));
+    auto sum = evaluate_plane_point(inputs, plan,
+                                    plan.alpha.at(static_cast<int64_t>(column)),
+                                    plan.beta.at(pending.row));
     std::lock_guard guard{mutex};
-    pending.values[column] = to_evaluation(sum, shape);
+    pending.values[column] = to_evaluation(sum, inputs.data->shape());
     if (--pending.left > 0)
       return;
     to.add(pending.row, std::move(pending.values));
@@ -194,13 +204,11 @@ landscape_outcome compute_landscape(const landscape_inputs& inputs,
   write_results_manifest(options.folder, landscape_file_names());
   auto plain = (options.folder / "").parent_path();
   add_to_manifest(plain.parent_path(), plain.filename());
-  plane_losses losses{inputs.model, plan.plane,   inputs.buffers,
-                      inputs.data,  plan.indices, inputs.batch_size};
   landscape_outcome result;
   result.rows_before = file.rows();
-  auto shape = inputs.data->shape();
-  result.center = to_evaluation(losses.at(0, 0), shape);
-  compute_rows(losses, plan, shape, file, options);
+  result.center = to_evaluation(evaluate_plane_point(inputs, plan, 0, 0),
+                                inputs.data->shape());
+  compute_rows(inputs, plan, file, options);
   result.rows_computed = file.rows() - result.rows_before;
   if (file.rows() == plan.beta.points)
     result.grid = file.finish();

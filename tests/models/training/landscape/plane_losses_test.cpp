@@ -5,7 +5,7 @@
 #include "models/nets/net_builder.hpp"
 #include "models/tensor/threads.hpp"
 #include "models/training/evaluation.hpp"
-#include "models/training/landscape/plane_losses.hpp"
+#include "models/training/landscape/directions.hpp"
 #include "models/training/task_evaluation.hpp"
 #include "tests/models/nets/support.hpp"
 #include "tests/support/set_options.hpp"
@@ -28,6 +28,7 @@ namespace {
 struct subject {
   dataset_pair data;
   std::shared_ptr<const net> model;
+  std::shared_ptr<const caps::task> task = make_native_task(model);
   parameter_plane plane;
   at::Tensor buffers;
   std::vector<int64_t> indices;
@@ -62,14 +63,14 @@ struct subject {
   }
 
   evaluation evaluate(const at::Tensor& weights) const {
-    auto task = make_native_task(model);
     task_evaluation work{*task,       weights, buffers,
                          *data.train, indices, evaluation_batch_size};
     return work.run_all();
   }
 
-  plane_losses losses() const {
-    return {make_native_task(model), plane, buffers, data.train, indices};
+  evaluation_sum loss_at(double a, double b) const {
+    return evaluate_in_batches(*task, point_of(plane, a, b), buffers,
+                               *data.train, indices, evaluation_batch_size);
   }
 };
 
@@ -88,11 +89,12 @@ std::shared_ptr<const net> net_for(const std::string& name,
   return make_net(name, data.train->shape());
 }
 
-void check_parity(const subject& fixture, const plane_losses& losses) {
+void check_parity(const subject& fixture) {
   for (auto [a, b] : {std::pair{0., 0.}, std::pair{0.7, -0.4},
                       std::pair{-1., 1.}, std::pair{3., 2.}}) {
     INFO(a << ", " << b);
-    auto got = to_evaluation(losses.at(a, b), fixture.data.train->shape());
+    auto got
+      = to_evaluation(fixture.loss_at(a, b), fixture.data.train->shape());
     auto expected = fixture.plain(a, b);
     CHECK(got.loss == Approx(expected.loss).epsilon(2e-6));
     // Nearly tied logits may flip one prediction.
@@ -112,8 +114,7 @@ TEST_CASE("plane losses of small models match a plain forward pass",
   INFO(name << " on " << channels << " x " << side << " x " << side);
   auto data = pictures(channels, side);
   subject fixture{net_for(name, data), data, 100};
-  auto losses = fixture.losses();
-  check_parity(fixture, losses);
+  check_parity(fixture);
 }
 
 TEST_CASE("plane losses support normalization layers", "[plane_losses]") {
@@ -125,8 +126,7 @@ TEST_CASE("plane losses support normalization layers", "[plane_losses]") {
                         ->make(data.train->shape())
                     : net_for("resnet10_gn", data),
                   data, 20};
-  auto losses = fixture.losses();
-  check_parity(fixture, losses);
+  check_parity(fixture);
 }
 
 TEST_CASE("plane losses support strides and odd image sizes",
@@ -140,8 +140,7 @@ TEST_CASE("plane losses support strides and odd image sizes",
   builder.max_pool({.size = 3, .stride = 3}).dropout(0.5).flatten();
   builder.linear("c", 11).relu().linear("d", 10);
   subject fixture{builder.finish(), data, 61};
-  auto losses = fixture.losses();
-  check_parity(fixture, losses);
+  check_parity(fixture);
 }
 
 TEST_CASE("plane losses support overlapping pooling windows",
@@ -153,7 +152,7 @@ TEST_CASE("plane losses support overlapping pooling windows",
   builder.max_pool({.size = 3, .stride = 2}).flatten();
   builder.linear("b", 10);
   subject x{builder.finish(), data, 50};
-  check_parity(x, x.losses());
+  check_parity(x);
 }
 
 TEST_CASE("the loss at the origin equals the model's loss", "[plane_losses]") {
@@ -162,7 +161,7 @@ TEST_CASE("the loss at the origin equals the model's loss", "[plane_losses]") {
   subject fixture{net_for("lenet5", data), data, 230};
   auto itself = fixture.evaluate(fixture.plane.origin);
   auto shape = fixture.data.train->shape();
-  auto origin = to_evaluation(fixture.losses().at(0, 0), shape);
+  auto origin = to_evaluation(fixture.loss_at(0, 0), shape);
   CHECK(origin.loss == itself.loss);
   CHECK(origin.accuracy == itself.accuracy);
 }
@@ -171,12 +170,12 @@ TEST_CASE("plane losses support float64 and regression", "[plane_losses]") {
   init_math_threads();
   auto data = pictures(1, 12);
   subject doubles{net_for("lenet5", data), data, 60, at::kDouble};
-  check_parity(doubles, doubles.losses());
+  check_parity(doubles);
   auto rows = configured(built_in_datasets(), "least_squares",
                          {{"rows", int64_t{30}}, {"features", int64_t{4}}})
                 ->make({{}, 1});
   subject line{net_for("least_squares", rows), rows, 12, at::kDouble};
-  auto got = to_evaluation(line.losses().at(1, 1), rows.train->shape());
+  auto got = to_evaluation(line.loss_at(1, 1), rows.train->shape());
   auto weights = point_of(line.plane, 1, 1);
   auto expected = line.evaluate(weights);
   CHECK(got.loss == expected.loss);
@@ -187,16 +186,15 @@ TEST_CASE("plane losses are bit-identical across threads", "[plane_losses]") {
   init_math_threads();
   auto data = pictures(1, 12);
   subject x{net_for("lenet5", data), data, 120};
-  auto losses = x.losses();
   std::vector<double> alone(8), together(8);
   for (size_t i = 0; i < alone.size(); ++i)
-    alone[i] = losses.at(0.1 * static_cast<double>(i), -0.3).loss;
+    alone[i] = x.loss_at(0.1 * static_cast<double>(i), -0.3).loss;
   std::vector<std::thread> threads;
   for (size_t first : {0u, 1u, 2u})
     threads.emplace_back([&, first] {
       init_math_threads();
       for (auto i = first; i < together.size(); i += 3)
-        together[i] = losses.at(0.1 * static_cast<double>(i), -0.3).loss;
+        together[i] = x.loss_at(0.1 * static_cast<double>(i), -0.3).loss;
     });
   for (auto& thread : threads)
     thread.join();
@@ -208,7 +206,7 @@ TEST_CASE("plane losses preserve non-finite values", "[plane_losses]") {
   auto data = pictures(1, 12);
   subject fixture{net_for("lenet5", data), data, 60};
   for (auto far : {1e30, 1e38}) {
-    auto got = fixture.losses().at(far, far).loss;
+    auto got = fixture.loss_at(far, far).loss;
     auto expected = fixture.plain(far, far).loss;
     CHECK(std::isfinite(got) == std::isfinite(expected));
   }
