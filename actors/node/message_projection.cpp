@@ -120,7 +120,7 @@ bool has_all_parameters(const message_body& body,
 }
 
 /// Returns the name by which `field_size` knows a tensor in an archive of
-/// `join_state` or `ring_replica`.
+/// a `state_transfer` or a `ring_replica`.
 std::string path_of_archived(const std::string& name) {
   auto unscoped = name.substr(name.find('.') + 1);
   if (name.starts_with("optimizer."))

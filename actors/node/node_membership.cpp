@@ -9,6 +9,7 @@
 
 #include "actors/node/node_membership.hpp"
 
+#include "actors/node/join_state.hpp"
 #include "messages/base/errors.hpp"
 #include "models/io/state_archive.hpp"
 #include "models/tensor/state_values.hpp"
@@ -174,7 +175,7 @@ void node_membership::enter(const node_view& view) {
       return;
     for (auto to : view.receivers)
       parts_.messenger.send_transfer(
-        to, parts_.joining.make_transfer(view.number, to));
+        to, make_state_transfer(parts_, view.number, to));
   });
   // A state transfer that was presumed lost has arrived after all.
   if (view.begins)
@@ -267,7 +268,7 @@ void node_membership::join_with(const state_transfer& transfer) {
   parts_.status.guarded([&] {
     join(
       fmt::format("the state of node {}", transfer.stamp.source),
-      [&](const node_view&) { return parts_.joining.load_transfer(transfer); });
+      [&](const node_view&) { return load_state_transfer(parts_, transfer); });
   });
 }
 
@@ -275,14 +276,14 @@ void node_membership::join_with_own_state() {
   // The other nodes finish before this view takes effect, so no step is left.
   if (parts_.views.joining_view()->from_step >= parts_.training.steps_total())
     return;
-  auto checkpoint = parts_.joining.open_checkpoint(*parts_.environment->states);
+  auto checkpoint = open_node_checkpoint(parts_);
   if (!checkpoint) {
     request_rejoin();
     return;
   }
   join("its own saved state", [&](const node_view& view) {
     // The other nodes expect this node at the view's first step.
-    parts_.joining.load_checkpoint(*checkpoint, view.from_step);
+    load_node_checkpoint(parts_, *checkpoint, view.from_step);
     return true;
   });
 }

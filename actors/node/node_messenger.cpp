@@ -2,13 +2,12 @@
 // (sender, step and sequence number), is checked against the size limits,
 // counted and recorded, and then goes to the `outbox`. While the simulated
 // device is busy with earlier work, such as an optimizer step, a protocol's
-// messages wait in a queue. The file also validates received parameter vectors.
+// messages wait in a queue.
 
 #include "actors/node/node_messenger.hpp"
 
 #include "actors/clock/virtual_scheduler.hpp"
 #include "actors/node/message_projection.hpp"
-#include "actors/node/payload_tensor.hpp"
 #include "actors/node/serialized_state.hpp"
 #include "actors/node/view_tracker.hpp"
 #include "messages/message_limits.hpp"
@@ -241,23 +240,6 @@ void node_messenger::send_after(duration delay, caf::message content) {
     clock.now() + delay, caf::strong_actor_ptr{self_.ctrl()},
     caf::make_mailbox_element(self_.ctrl(), caf::make_message_id(), {},
                               std::move(content)));
-}
-
-at::Tensor node_messenger::accept(const message_stamp& from,
-                                  const tensor_payload& payload,
-                                  int64_t numel) {
-  const auto& own = training_.vectors().weights().handle();
-  auto problem = check_payload(payload, to_element_type(own.scalar_type()),
-                               static_cast<size_t>(numel));
-  if (problem) {
-    status_.fail(
-      error_code::mismatched_payload,
-      fmt::format("node {} cannot use the parameters of node {} at step {}: {}",
-                  config_.id, from.source, from.step,
-                  describe(system(), problem)));
-    return {};
-  }
-  return to_tensor(payload).to(own.device());
 }
 
 } // namespace caps

@@ -97,12 +97,6 @@ public:
   /// Sends this node's state to a joining node, bypassing the queue.
   void send_transfer(node_id to, state_transfer content);
 
-  /// Validates a received vector of shape [numel] and returns it as a read-only
-  /// tensor on this node's device, copying only across devices. If the length
-  /// or the dtype is wrong, fails the run and returns an undefined tensor.
-  at::Tensor accept(const message_stamp& from, const tensor_payload& payload,
-                    int64_t numel);
-
   // -- see node_context -------------------------------------------------------
 
   void send(node_id to, protocol_message content);

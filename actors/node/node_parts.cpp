@@ -21,9 +21,7 @@ node_parts::node_parts(caf::scheduled_actor& self,
     status(config.id, disclosures, training, events), device(config.compute),
     messenger(self, *environment, config, training, events, status, device),
     reporter(*environment, config, disclosures, training, events, status,
-             messenger, protocol),
-    joining(environment->describe_model(), config, training, protocol,
-            messenger) {
+             messenger, protocol) {
   training.on_failed_fetch
     = [this](const std::exception& problem) { status.fail_late(problem); };
   if (environment->privacy != nullptr)

@@ -1,8 +1,8 @@
 #pragma once
 
+#include "actors/compute/device_timeline.hpp"
 #include "actors/node/batch_metrics.hpp"
 #include "actors/node/event_tracer.hpp"
-#include "actors/node/join_state.hpp"
 #include "actors/node/node_config.hpp"
 #include "actors/node/node_messenger.hpp"
 #include "actors/node/node_reporter.hpp"
@@ -16,7 +16,6 @@
 
 #include <caf/fwd.hpp>
 
-#include "actors/compute/device_timeline.hpp"
 #include <memory>
 #include <optional>
 
@@ -61,8 +60,6 @@ struct node_parts {
   node_messenger messenger;
   running_protocol protocol;
   node_reporter reporter;
-  /// Saves and loads the state with which a node joins a run in progress.
-  join_state joining;
   /// The current and pending membership views, the lists of live nodes.
   view_tracker views;
   stall_tracker stalls;

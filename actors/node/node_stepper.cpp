@@ -3,6 +3,8 @@
 
 #include "actors/node/node_stepper.hpp"
 
+#include "actors/node/join_state.hpp"
+#include "models/io/state_archive.hpp"
 #include "models/tensor/random_state.hpp"
 
 #include <fmt/format.h>
@@ -103,7 +105,7 @@ bool node_stepper::finish_step() {
   results_.report_if_budget_is_spent();
   reporter.record_weights_if_due();
   if (environment.states && (is_evaluated || training.ends_epoch(step())))
-    parts_.joining.save_checkpoint(*environment.states);
+    save_node_checkpoint(parts_);
   // A worker restarts from its last reported step.
   if (reporter.is_progress_due()
       || (is_evaluated && parts_.config.role == node_role::worker))
