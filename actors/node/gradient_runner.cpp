@@ -330,15 +330,14 @@ void gradient_runner::submit(compute_service::completion done) {
                                std::move(pending_->optimizer_step));
 }
 
-gradient_job& gradient_runner::start(caf::scheduled_actor* self,
-                                     const program_work& work) {
+void gradient_runner::start(caf::scheduled_actor* self,
+                            const program_work& work) {
   CAF_ASSERT(!pending_);
   pending_ = acquire_job();
   pending_->modeled_time = work.time;
   auto& service = *environment_->compute;
   ticket_ = service.submit(work.job ? work.job : [] {},
                            service.begin(self, {.step_time = work.time}), {});
-  return *pending_;
 }
 
 void gradient_runner::visit_state(state_visitor& visitor,

@@ -73,7 +73,7 @@ public:
   std::vector<std::vector<mini_batch>> peek(int64_t steps);
 
   /// Starts a job that runs a launched program's work instead of a gradient.
-  gradient_job& start(caf::scheduled_actor* self, const program_work& work);
+  void start(caf::scheduled_actor* self, const program_work& work);
 
   /// Returns the pending job, or null.
   gradient_job* in_progress() const noexcept { return pending_.get(); }

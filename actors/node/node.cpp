@@ -89,7 +89,7 @@ node::~node() {
 }
 
 void node::on_exit() {
-  parts_.messenger.close();
+  parts_.messenger.links().close();
   parts_.reporter.close();
   membership_.connect(nullptr);
   held_.clear();

@@ -33,10 +33,6 @@ bool outlives_edge(const caf::message& content) {
            protocol_message::outlives_edge);
 }
 
-message_stamp membership_stamp(node_parts& parts) {
-  return parts.disclosures.release(parts.messenger.next_stamp());
-}
-
 /// Returns `view` with the node's current neighbors. A finished protocol no
 /// longer adapts its per-neighbor state, so its neighbors must not change.
 /// Edges that the view removes are marked as reset instead.
@@ -116,7 +112,7 @@ int64_t node_membership::accept_proposal(const view_proposal& proposal) {
 }
 
 void node_membership::send_bound(view_bound answer) {
-  answer.stamp = membership_stamp(parts_);
+  answer.stamp = parts_.reporter.next_stamp();
   if (!parts_.disclosures.allows(disclosure::participation))
     answer.step = 0; // with a server, views take effect at once
   caf::anon_send(service_, answer);
@@ -180,7 +176,7 @@ void node_membership::enter(const node_view& view) {
   // A state transfer that was presumed lost has arrived after all.
   if (view.begins)
     caf::anon_send(service_,
-                   node_joined{membership_stamp(parts_), view.number});
+                   node_joined{parts_.reporter.next_stamp(), view.number});
 }
 
 edge_changes node_membership::install(const node_view& view) {
@@ -223,7 +219,7 @@ node_membership::reject_update(const std::string& cause) {
     no_node);
   go_offline();
   caf::anon_send(service_,
-                 update_rejected{membership_stamp(parts_), permanent,
+                 update_rejected{parts_.reporter.next_stamp(), permanent,
                                  parts_.disclosures.release(
                                    parts_.id(), error_code::diverged,
                                    parts_.status.divergence_text(cause))});
@@ -235,7 +231,7 @@ node_membership::reject_update(const std::string& cause) {
 
 void node_membership::request_rejoin() {
   parts_.views.clear();
-  caf::anon_send(service_, rejoin_request{membership_stamp(parts_)});
+  caf::anon_send(service_, rejoin_request{parts_.reporter.next_stamp()});
 }
 
 // -- joining ------------------------------------------------------------------
@@ -325,7 +321,8 @@ void node_membership::join(
                                    parts_.id(), view.number, parts_.step(),
                                    origin.empty() ? "" : " with ", origin));
   // Announce the join, and start the protocol.
-  caf::anon_send(service_, node_joined{membership_stamp(parts_), view.number});
+  caf::anon_send(service_,
+                 node_joined{parts_.reporter.next_stamp(), view.number});
   parts_.reporter.send_online();
   parts_.protocol->process_start(messenger.now());
   parts_.reporter.models().reset();

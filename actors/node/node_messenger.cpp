@@ -47,10 +47,6 @@ void node_messenger::open(const peer_table& peers) {
   outbox_.connect({config_.id, peers.network, environment_.network});
 }
 
-void node_messenger::close() {
-  outbox_.close();
-}
-
 void node_messenger::add_links(const std::vector<node_id>& receivers) {
   outbox_.extend(receivers, config_.links, config_.new_link);
 }

@@ -39,9 +39,6 @@ public:
   /// Opens the links to the out-neighbors.
   void open(const peer_table& peers);
 
-  /// Releases all handles to break reference cycles.
-  void close();
-
   /// Adds the missing links to `receivers`.
   void add_links(const std::vector<node_id>& receivers);
 
@@ -100,7 +97,6 @@ public:
   // -- see node_context -------------------------------------------------------
 
   void send(node_id to, protocol_message content);
-  /// The factor by which [target] enlarges a vector that is averaged.
   std::optional<double> growth_of_average(const std::string& handler,
                                           int64_t numel);
   void set_timer(duration delay);

@@ -66,6 +66,9 @@ public:
 
   model_selector& models() noexcept { return models_; }
 
+  /// Returns the released part of the stamp for the node's next report.
+  message_stamp next_stamp();
+
   /// Sends a snapshot marker to both recipients.
   void send_marker(const snapshot_marker& marker);
 
@@ -162,7 +165,6 @@ private:
   int64_t activity() const;
   bool is_round_due(int64_t step) const;
   bool are_weights_due(int64_t step) const;
-  message_stamp next_stamp();
   bool reports_model() const;
   bool reports_own_model() const;
   bool is_byzantine() const;

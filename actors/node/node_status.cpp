@@ -51,18 +51,16 @@ std::string node_status::failure_text(const std::string& cause) const {
                      cause, origin.view());
 }
 
-void node_status::fail_in_report(const std::string& text) {
+void node_status::fail_in_report(const std::string& text, error_code code) {
   conclude();
   if (!failure_)
-    set_failure(error_code::fault, text);
+    set_failure(code, text);
 }
 
 void node_status::fail_late(const std::exception& problem,
                             const std::string& prefix) {
-  conclude();
-  if (!failure_)
-    set_failure(error_code_of(problem),
-                failure_text(prefix + message_of(problem)));
+  fail_in_report(failure_text(prefix + message_of(problem)),
+                 error_code_of(problem));
 }
 
 void node_status::crash(const std::string& text) {

@@ -58,7 +58,8 @@ public:
 
   /// Fails the node even if it has already ended without an error. Use it for
   /// errors while building a report, since the last report follows `conclude`.
-  void fail_in_report(const std::string& text);
+  void fail_in_report(const std::string& text,
+                      error_code code = error_code::fault);
 
   /// Like `fail_in_report`, for an error of work that the node began earlier.
   /// @param prefix precedes the message of `problem`
