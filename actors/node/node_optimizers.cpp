@@ -97,10 +97,8 @@ std::vector<optimizer_part> optimizer_copies::reset() {
 }
 
 void optimizer_copies::set_rate(const step_rate& rate) {
-  for (const auto& part : parts_) {
-    part.rule->learning_rate(rate.learning_rate);
-    part.rule->schedule_position(rate.position);
-  }
+  for (const auto& part : parts_)
+    part.set_rate(rate);
 }
 
 void optimizer_copies::visit_state(state_visitor& visitor) {

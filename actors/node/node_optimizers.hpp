@@ -25,14 +25,6 @@ make_personal_optimizer(const node_environment& environment,
 /// tensors, so `from` must not step again.
 void move_optimizer_state(optimizer& from, optimizer& to, c10::Device device);
 
-/// Where a step is in the learning rate schedule.
-struct step_rate {
-  double learning_rate = 0;
-  int64_t position = 0;
-
-  bool operator==(const step_rate&) const = default;
-};
-
 /// Copies of a node's optimizers, with which a `training_request` takes steps
 /// on a compute thread. The node's own optimizers stay unchanged, so the
 /// request can be repeated or discarded.

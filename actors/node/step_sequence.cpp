@@ -77,7 +77,7 @@ std::vector<step_record> step_sequence::take_some(training_session& session,
     auto request = request_for(*environment_, batches, step);
     request.measures_norm
       = environment_->events != nullptr || environment_->is_elastic;
-    offered.push_back({std::move(request), rate.learning_rate, rate.position});
+    offered.push_back({std::move(request), rate});
     samples += batches.size() * batches.front().samples.size();
   }
   auto result = session.steps(offered, first + offered.size() == end);

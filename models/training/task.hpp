@@ -123,8 +123,7 @@ struct step_request {
 /// A step of a `training_session`, with the settings of its optimizers.
 struct session_step {
   step_request request{};
-  double learning_rate = 0;
-  int64_t schedule_position = 0;
+  step_rate rate{};
 };
 
 /// The values of a vector are gone, because only a lost executor had them.

@@ -68,10 +68,23 @@ public:
        uint64_t seed) = 0;
 };
 
+/// Where a step is in the learning rate schedule.
+struct step_rate {
+  double learning_rate = 0;
+  int64_t position = 0;
+
+  bool operator==(const step_rate&) const = default;
+};
+
 /// An optimizer with the parameters that it updates.
 struct optimizer_part {
   optimizer* rule;
   const parameter_layout* layout;
+
+  void set_rate(const step_rate& rate) const {
+    rule->learning_rate(rate.learning_rate);
+    rule->schedule_position(rate.position);
+  }
 };
 
 /// The argument of `task::train`. If the executor is lost, the session

@@ -190,7 +190,8 @@ public:
     // runs in this process, so each request can compute only one gradient.
     for (const auto& step :
          task_optimizers_.empty() ? planned.first(1) : planned) {
-      set_rate(step);
+      for (const auto& part : parts_)
+        part.set_rate(step.rate);
       message.steps.push_back(describe(step.request));
     }
     message.is_last = is_last && message.steps.size() == planned.size();
@@ -293,13 +294,6 @@ private:
     if (!has_tail(weights, 0,
                   tensors_.weights.to(weights.options()).contiguous()))
       tensors_.weights = spillable(weights.to(tensors_.weights.options()));
-  }
-
-  void set_rate(const session_step& step) {
-    for (const auto& part : parts_) {
-      part.rule->learning_rate(step.learning_rate);
-      part.rule->schedule_position(step.schedule_position);
-    }
   }
 
   task_wire::training_step describe(const step_request& request) const {
