@@ -29,7 +29,9 @@ constexpr double step_report_seconds = 0.05;
 /// Describes where a node's batches come from. The constructor may itself take
 /// an executor from the pool, so do not call it from within a job.
 struct batch_origin {
-  batch_origin(const dataset* data, int64_t node) {
+  batch_origin(const python_executor_pool& pool, const dataset* data,
+               int64_t node)
+    : affinity(pool.device_affinity(node)) {
     if (data == nullptr)
       return;
     common.split = remote_split(*data);
@@ -44,16 +46,10 @@ struct batch_origin {
       affinity = node;
   }
 
-  /// Returns the affinity of the node's jobs, which also keeps it on one GPU.
-  std::optional<int64_t> affinity_in(const python_executor_pool& pool,
-                                     int64_t node) const {
-    return affinity ? affinity : pool.device_affinity(node);
-  }
-
   /// The fields that are the same for all batches.
   task_wire::training_batch common;
   /// The node, if one executor should serve all its batches, because it holds
-  /// an open stream or prefetched batches.
+  /// an open stream or prefetched batches, or to keep the node on one GPU.
   std::optional<int64_t> affinity;
 };
 
@@ -375,17 +371,15 @@ gradient_summary compute_in_executor(python_executor_pool& pool,
                                      gradient_tensors& tensors,
                                      const step_request& request) {
   const auto& first = request.batches.front();
-  batch_origin origin{&first.data, first.node};
+  batch_origin origin{pool, &first.data, first.node};
   auto* custom = dynamic_cast<python_optimizer*>(request.optimizer);
   auto inputs
     = custom != nullptr ? custom->inputs() : std::vector<at::Tensor>{};
   inputs.push_back(tensors.weights);
   step_record record;
-  pool.run("gradient", origin.affinity_in(pool, first.node), inputs,
-           [&](python_executor& executor) {
-             record
-               = read_step(gradient_in(executor, tensors, request, origin));
-           });
+  pool.run("gradient", origin.affinity, inputs, [&](python_executor& executor) {
+    record = read_step(gradient_in(executor, tensors, request, origin));
+  });
   tensors.missing = std::move(record.missing);
   tensors.norm = record.norm;
   return std::move(record.summary);
@@ -394,7 +388,7 @@ gradient_summary compute_in_executor(python_executor_pool& pool,
 void train_in_executor(python_executor_pool& pool,
                        const task_description& model, gradient_tensors& tensors,
                        const training_request& request) {
-  batch_origin origin{request.data, request.node};
+  batch_origin origin{pool, request.data, request.node};
   if (!tensors.may_stay_on_device) // `finish` compares the weights with these
     pool.fetch(tensors.weights);
   std::vector inputs{tensors.weights};
@@ -405,9 +399,8 @@ void train_in_executor(python_executor_pool& pool,
                         std::back_inserter(inputs));
   // The node may not need a speculative result, so it has a kind of its own,
   // whose failure does not affect other jobs.
-  pool.run(request.is_speculative ? "train ahead" : "train",
-           origin.affinity_in(pool, request.node), inputs,
-           [&](python_executor& executor) {
+  pool.run(request.is_speculative ? "train ahead" : "train", origin.affinity,
+           inputs, [&](python_executor& executor) {
              python_session session{executor, model, tensors, request, origin};
              request.work(session);
            });
