@@ -18,7 +18,6 @@
 #include <toml++/toml.h>
 
 #include <algorithm>
-#include <functional>
 #include <mutex>
 #include <optional>
 #include <sstream>
@@ -136,30 +135,6 @@ public:
     loaded.higher_is_better = std::move(findings.higher_is_better);
     for (const auto& text : findings.warnings)
       loaded.data.warnings.push_back(text);
-  }
-
-  /// Implements `dataset::load_node`. Other executors load the node on first
-  /// use.
-  node_data_summary load_node(int64_t node) const {
-    node_data_summary result;
-    pool_.run("load_node", [&](python_executor& executor) {
-      auto reply = executor.call(task_wire::load_node{node});
-      result.digest = reply.digest;
-      result.warnings = std::move(reply.warnings);
-      result.is_stream = reply.is_stream;
-    });
-    return result;
-  }
-
-  /// Implements `dataset::batches`.
-  batch_list batches(int64_t node, std::span<const int64_t> samples,
-                     int64_t pass) const {
-    task_wire::batches request{node, pass, {samples.begin(), samples.end()}};
-    task_wire::epoch_batches reply;
-    pool_.run("batches", node, {}, [&](python_executor& executor) {
-      reply = executor.call(request);
-    });
-    return {std::move(reply.samples), std::move(reply.ends)};
   }
 
 private:
@@ -301,22 +276,17 @@ loaded_task start_python_task(const scenario& scenario) {
     describe_executor_task(description, start, scenario), std::move(config),
     std::move(first));
   loaded_task result{model, {}, description.dtype == at::kDouble};
-  result.optimizers = python_optimizers({model, &model->pool()});
+  std::shared_ptr<python_executor_pool> pool{model, &model->pool()};
+  result.optimizers = python_optimizers(pool);
   if (const auto& own = description.privacy)
     result.privacy = {own->noise_multiplier, own->clip_norm};
   // The samples stay in Python, so the datasets hold only their metadata.
-  remote_dataset::requests requests;
-  requests.batches = std::bind_front(&python_task::batches, model);
-  // With `node_sizes`, each node's samples may exist only on its own host, and
-  // are loaded on first use.
-  if (!scenario.node_sizes.empty())
-    requests.load_node = std::bind_front(&python_task::load_node, model);
   auto& data = result.data;
   data.warnings = description.warnings;
   data.train = std::make_shared<remote_dataset>(
     description, "train",
     fmt::format("or the code or initial model of {}", scenario.task.python),
-    std::move(requests));
+    pool, /*has_private_samples=*/!scenario.node_sizes.empty());
   if (description.test)
     data.test = std::make_shared<remote_dataset>(description, "test",
                                                  scenario.task.python);

@@ -2,11 +2,11 @@
 
 #include "messages/base/errors.hpp"
 #include "models/data/dataset.hpp"
-#include "runtime/bridge/task_wire.hpp"
+#include "runtime/bridge/executor_pool.hpp"
 
 #include <algorithm>
-#include <functional>
 #include <map>
+#include <memory>
 #include <mutex>
 #include <string>
 #include <utility>
@@ -20,22 +20,17 @@ namespace caps {
 /// throws.
 class remote_dataset final : public dataset {
 public:
-  /// Requests to an executor; empty for the test split.
-  struct requests {
-    /// Loads a node's samples. Empty unless they are private, that is, may
-    /// exist only on that node's host.
-    std::function<node_data_summary(int64_t)> load_node;
-    /// Runs a node's sampler or stream for one pass over its samples.
-    std::function<batch_list(int64_t, std::span<const int64_t>, int64_t)>
-      batches;
-  };
-
   /// @param split "train" or "test"
   /// @param origin names the data's source in errors
+  /// @param pool null for the test split, which makes no requests
+  /// @param has_private_samples whether a node's samples may exist only on its
+  ///   own host
   remote_dataset(const task_wire::description& description, std::string split,
-                 std::string origin, requests executor = {})
+                 std::string origin,
+                 std::shared_ptr<python_executor_pool> pool = nullptr,
+                 bool has_private_samples = false)
     : split_(std::move(split)), origin_(std::move(origin)),
-      executor_(std::move(executor)) {
+      pool_(std::move(pool)), is_private_(has_private_samples) {
     auto is_train = split_ == "train";
     const auto& described
       = is_train ? description.train : description.test.value();
@@ -59,18 +54,29 @@ public:
   std::span<const int64_t> labels() const override { return labels_; }
   uint64_t digest() const override { return digest_; }
   std::string origin() const override { return origin_; }
-  bool is_private() const override { return executor_.load_node != nullptr; }
+  bool is_private() const override { return is_private_; }
 
+  /// Asks one executor. The others load the node on first use.
   node_data_summary load_node(int64_t node) const override {
     std::lock_guard lock{mutex_};
     if (!loaded_.contains(node))
-      loaded_.emplace(node, executor_.load_node(node));
+      pool_->run("load_node", [&](python_executor& executor) {
+        auto reply = executor.call(task_wire::load_node{node});
+        loaded_[node] = {.digest = reply.digest,
+                         .warnings = std::move(reply.warnings),
+                         .is_stream = reply.is_stream};
+      });
     return loaded_.at(node);
   }
 
   batch_list batches(int64_t node, std::span<const int64_t> samples,
                      int64_t pass) const override {
-    return executor_.batches(node, samples, pass);
+    task_wire::batches request{node, pass, {samples.begin(), samples.end()}};
+    task_wire::epoch_batches reply;
+    pool_->run("batches", node, {}, [&](python_executor& executor) {
+      reply = executor.call(request);
+    });
+    return {std::move(reply.samples), std::move(reply.ends)};
   }
 
   batch gather(std::span<const int64_t>, at::ScalarType, const augmentation&,
@@ -81,7 +87,8 @@ public:
 private:
   std::string split_;
   std::string origin_;
-  requests executor_;
+  std::shared_ptr<python_executor_pool> pool_;
+  bool is_private_;
   mutable std::mutex mutex_;
   mutable std::map<int64_t, node_data_summary> loaded_;
   int64_t size_ = 0;
