@@ -25,28 +25,21 @@ struct optimizer_recipe {
   std::shared_ptr<python_executor_pool> pool;
   /// The field of `Task`: "optimizer" or "outer_optimizer".
   std::string field;
-  double base_rate = 1;
-  bool is_plain = false;
-  /// See `task_optimizer::state_vectors` and `optimizer::state_names`.
-  double state_vectors = 0;
-  std::set<std::string> state_names{};
-  /// For each position in the learning rate schedule, the factor on
-  /// `base_rate`, and the hyperparameters that the scheduler has set, which
-  /// only executors interpret.
-  std::vector<double> factors{1};
-  std::vector<std::string> hyperparameters{"[]"};
+  task_wire::optimizer_description described;
+  /// Without a scheduler, it has a single position.
+  task_wire::schedule_table schedule{{1}, {"[]"}, described.is_plain};
 
-  /// Returns the index into both tables. Positions past the end use the last
+  /// Returns the index into `schedule`. Positions past the end use the last
   /// entry.
   size_t index(int64_t position) const noexcept {
-    return std::min(static_cast<size_t>(position), factors.size() - 1);
+    return std::min(static_cast<size_t>(position), schedule.factors.size() - 1);
   }
 };
 
 python_optimizer::python_optimizer(
   std::shared_ptr<const optimizer_recipe> recipe,
   std::shared_ptr<const parameter_layout> layout)
-  : optimizer(recipe->base_rate), recipe_(std::move(recipe)),
+  : optimizer(recipe->described.rate), recipe_(std::move(recipe)),
     layout_(std::move(layout)) {}
 
 exported_state python_optimizer::export_state(python_executor& executor) const {
@@ -111,11 +104,11 @@ std::vector<at::Tensor> python_optimizer::inputs() const {
 
 task_wire::step_rates python_optimizer::rates() const {
   auto index = recipe_->index(schedule_position());
-  auto scheduled = recipe_->base_rate * recipe_->factors[index];
+  auto scheduled = recipe_->described.rate * recipe_->schedule.factors[index];
   return {.position = schedule_position(),
           .factor = scheduled != 0 ? learning_rate() / scheduled : 1.0,
           .learning_rate = learning_rate(),
-          .hyperparameters = recipe_->hyperparameters[index]};
+          .hyperparameters = recipe_->schedule.hyperparameters[index]};
 }
 
 shared_vector python_optimizer::as_whole(python_executor& executor,
@@ -229,15 +222,17 @@ void python_optimizer::take_step(const at::Tensor& weights,
 void python_optimizer::count_step(int64_t element_size) const {
   // A step reads the gradient, and reads and writes the weights and the state.
   auto bytes = static_cast<double>(layout_->numel() * element_size);
-  count_memory_traffic(std::round((3 + 2 * recipe_->state_vectors) * bytes));
+  count_memory_traffic(
+    std::round((3 + 2 * recipe_->described.state_vectors) * bytes));
 }
 
 bool python_optimizer::is_plain() const noexcept {
-  return recipe_->is_plain;
+  return recipe_->schedule.is_plain;
 }
 
 std::set<std::string> python_optimizer::state_names() {
-  return recipe_->state_names;
+  const auto& names = recipe_->described.state_names;
+  return {names.begin(), names.end()};
 }
 
 void python_optimizer::read_state(const std::string& name,
@@ -323,20 +318,18 @@ scheduled_optimizer tabulate_schedule(const optimizer_recipe& unscheduled,
   if (!unit)
     return result;
   recipe->pool->run("optimizer", [&](python_executor& executor) {
-    auto table
+    recipe->schedule
       = executor.call(task_wire::optimizer_schedule{recipe->field, length});
-    recipe->factors = std::move(table.factors);
-    recipe->hyperparameters = std::move(table.hyperparameters);
-    recipe->is_plain = table.is_plain;
   });
   result.rates.emplace(*unit, warm_up{}, [recipe](int64_t position) {
-    return recipe->factors[recipe->index(position)];
+    return recipe->schedule.factors[recipe->index(position)];
   });
-  auto peak = std::ranges::is_sorted_until(recipe->factors);
-  auto restarts = !std::is_sorted(peak, recipe->factors.end(), std::greater{});
-  result.rates->may_amplify(restarts && !recipe->is_plain);
+  const auto& factors = recipe->schedule.factors;
+  auto peak = std::ranges::is_sorted_until(factors);
+  auto restarts = !std::is_sorted(peak, factors.end(), std::greater{});
+  result.rates->may_amplify(restarts && !recipe->schedule.is_plain);
   result.rates->describe_other_values([recipe](int64_t position) {
-    return recipe->hyperparameters[recipe->index(position)];
+    return recipe->schedule.hyperparameters[recipe->index(position)];
   });
   return result;
 }
@@ -353,13 +346,7 @@ described_optimizer(const std::shared_ptr<python_executor_pool>& pool,
     unit = interval == "epoch"     ? schedule_unit::epoch
            : interval == "percent" ? schedule_unit::percent
                                    : schedule_unit::step;
-  optimizer_recipe recipe{
-    pool,
-    field,
-    described.rate,
-    described.is_plain,
-    described.state_vectors,
-    {described.state_names.begin(), described.state_names.end()}};
+  optimizer_recipe recipe{pool, field, described};
   return task_optimizer{
     described.name,
     described.state_vectors,
