@@ -111,8 +111,7 @@ void program_role::end_work() {
 }
 
 bool program_role::execute(const program_wire::wait& command) {
-  blocked_
-    = {command.operations, command.call, node().now(), command.is_for_any};
+  blocked_ = blocked_call{command, node().now()};
   if (command.seconds)
     blocked_->timer = after(program_duration(*command.seconds), "program.wake");
   // A timed wait without operations is a sleep, which only its timer ends. A
@@ -147,7 +146,7 @@ void program_role::attribute_wait() {
   const auto& awaited = blocked_->operations;
   // Count only time lost to communication: not a sleep, which has no call text,
   // and not a wait while another thread computes.
-  if (awaited.empty() || blocked_->text.empty() || !work_.empty())
+  if (awaited.empty() || blocked_->call.empty() || !work_.empty())
     return;
   // If several threads wait, the operation that lets one continue counts.
   auto ended = std::ranges::find_if(awaited, [this](int64_t operation) {
@@ -173,7 +172,7 @@ void program_role::end_wait() {
 std::vector<waiting> program_role::waits() const {
   if (!blocked_ || blocked_->operations.empty())
     return {};
-  return {{awaited_node(blocked_->operations.back()), blocked_->text,
+  return {{awaited_node(blocked_->operations.back()), blocked_->call,
            blocked_->since}};
 }
 

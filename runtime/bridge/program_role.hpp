@@ -51,15 +51,9 @@ protected:
   void complete_operation(int64_t id, program_wire::operation_result result);
 
 private:
-  /// A "wait" command.
-  struct blocked_call {
-    std::vector<int64_t> operations;
-    /// The program's call and its source line.
-    std::string text;
+  /// A "wait" command in progress.
+  struct blocked_call : program_wire::wait {
     duration since{0};
-    /// Whether one completed operation ends the wait. Otherwise, all must
-    /// complete.
-    bool is_for_any = false;
     /// The timer of its time limit, if any.
     std::optional<wait_id> timer{};
   };

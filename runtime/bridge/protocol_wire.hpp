@@ -100,10 +100,14 @@ struct message_field {
   bool is_optional = false;
 };
 
-/// A `caps_runtime.Optimizer`; see `role_class::declared_optimizer`.
+/// A `caps_runtime.Optimizer`.
 struct optimizer {
+  /// The class attribute that declares it, such as "server_state", and its
+  /// name within that attribute.
   std::string attribute{};
   std::string name{};
+  /// The key in [protocol] that configures it. If the key is "outer", a task
+  /// can supply the optimizer instead.
   std::string key{};
   double learning_rate = 0;
   double momentum = 0;

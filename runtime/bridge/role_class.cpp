@@ -18,14 +18,14 @@ role_class::role_class(std::unique_ptr<protocol_class> code)
 void role_class::describe(option_visitor& visitor) {
   code_->describe(visitor);
   const auto& declarations = traits().optimizers;
-  if (std::exchange(optimizer_declarations_, declarations) != declarations) {
+  // Keep the options that are already set, unless the declarations change.
+  if (!std::ranges::equal(optimizers_, declarations)) {
     optimizers_.clear();
     for (const auto& entry : declarations) {
       sgd_options defaults{.learning_rate = entry.learning_rate,
                            .momentum = entry.momentum,
                            .nesterov = entry.nesterov};
-      optimizers_.push_back({entry.attribute, entry.name, entry.key,
-                             outer_optimizer_choice{defaults}});
+      optimizers_.push_back({entry, outer_optimizer_choice{defaults}});
     }
   }
   for (auto& declared : optimizers_)

@@ -18,15 +18,8 @@ class role_class {
 public:
   using handler = protocol_wire::handler;
 
-  /// A `caps_runtime.Optimizer`.
-  struct declared_optimizer {
-    /// The class attribute that declares it, such as "server_state", and its
-    /// name within that attribute.
-    std::string attribute;
-    std::string name;
-    /// The key in [protocol] that configures it. If the key is "outer", a task
-    /// can supply the optimizer instead.
-    std::string key;
+  /// A `caps_runtime.Optimizer`, with the values of its options.
+  struct declared_optimizer : protocol_wire::optimizer {
     outer_optimizer_choice choice;
   };
 
@@ -89,9 +82,6 @@ public:
 private:
   std::unique_ptr<protocol_class> code_;
   std::vector<declared_optimizer> optimizers_;
-  /// The declarations from which `optimizers_` was built. `describe` rebuilds
-  /// the optimizers only if these change, which keeps the options already set.
-  std::vector<protocol_wire::optimizer> optimizer_declarations_;
 };
 
 /// These functions return the factory for each value of the attribute `group`.
