@@ -64,7 +64,7 @@ void evaluator_state::take(evaluation_report report) {
     parts.stopping.note_spent_budget(report.position);
   // Under elastic membership, a restarted node counts its traffic from 0, and
   // may report an epoch or step that it has reported before.
-  if (parts.config.tracks_counter_resets) {
+  if (parts.config.is_elastic) {
     parts.restarts.add_earlier_traffic(report);
     if (!parts.restarts.claim_position(report))
       return;
@@ -158,7 +158,7 @@ evaluator_actor::behavior_type evaluator(evaluator_pointer self,
     [self](const node_offline& message) {
       self->state.take(message);
       // Under elastic membership, a view follows and the node may return.
-      if (!self->state.parts.config.tracks_counter_resets)
+      if (!self->state.parts.config.is_elastic)
         self->state.gate.leave(message.stamp.source);
       open_if_complete(self->state);
     },

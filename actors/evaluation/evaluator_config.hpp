@@ -3,11 +3,9 @@
 #include "actors/compute/compute_pool.hpp"
 #include "actors/evaluation/result_models.hpp"
 #include "actors/evaluation/stopping_rule.hpp"
-#include "actors/node/node_context.hpp"
+#include "actors/node/node_config.hpp"
 #include "actors/observation/run_observer.hpp"
-#include "actors/observation/time_plan.hpp"
 #include "models/training/evaluation.hpp"
-#include "models/training/task.hpp"
 
 #include <caf/actor_addr.hpp>
 
@@ -16,7 +14,6 @@
 #include <future>
 #include <memory>
 #include <optional>
-#include <vector>
 
 namespace caps {
 
@@ -35,44 +32,26 @@ struct client_checkpoints {
 };
 
 /// Configuration of the evaluator, the actor that scores the models that nodes
-/// report during training. The engine fills it in from the run's plan.
-struct evaluator_config {
-  std::shared_ptr<const task> model;
-  /// The dtype and device of the models that are scored.
-  at::TensorOptions options;
+/// report during training: a copy of the nodes' configuration, and its own
+/// settings. The engine fills it in from the run's plan.
+struct evaluator_config : training_config {
   /// Whose models are the run's result, and the samples to score them on.
-  result_models result;
+  result_models result{};
   /// Samples per job of the pool.
   int64_t chunk = evaluation_batch_size;
   /// The k of top-k accuracy.
   int64_t top = 1;
   /// Whether to also evaluate the average of all nodes' models.
   bool mean_model = true;
-  /// Whether the nodes also report their initial models, before the first step.
-  bool at_start = false;
-  /// The run's duration and evaluation interval, if these are given as times.
-  time_plan times;
-  stopping_config stopping;
+  stopping_config stopping{};
   /// Set by an observer, such as a callback, to end the run with the current or
   /// next evaluation; may be null.
   const std::atomic<bool>* finish_requested = nullptr;
-  /// Number of nodes in the run.
-  node_id nodes = 0;
-  /// The servers and their parameter slices, sorted by id; empty in a
-  /// decentralized run.
-  std::vector<server_slice> servers;
-  /// Whether the workers idle between requests, as federated clients do. Only
-  /// workers and edges with activity then get rows.
-  bool has_idle_nodes = false;
   /// Counts the clients that have no actor yet, and so do not answer an
   /// evaluation by time; see `node_directory`. May be empty.
   std::function<int64_t()> count_unspawned{};
   /// Unset without them, and if evaluations by time ask all clients anyway.
   std::optional<client_checkpoints> checkpoints{};
-  /// Whether nodes may restart with their traffic counters at 0, which is so
-  /// whenever membership is elastic. The evaluator then adds a node's earlier
-  /// traffic, drops its repeated reports, and expects that it may return.
-  bool tracks_counter_resets = false;
   /// Whether the run can end without the final model of a node.
   bool may_lose_nodes = false;
   /// Whether only the changes of a fork can cause that. Its snapshots then omit

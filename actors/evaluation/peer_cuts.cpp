@@ -41,7 +41,7 @@ std::vector<at::Tensor> tensors(const std::map<node_id, Record>& nodes,
 } // namespace
 
 void peer_cuts::expect_all_nodes() {
-  if (config().at_start) {
+  if (config().evaluates_at_start) {
     closed_position_ = -1;
     for (node_id id = 0; id < config().nodes; ++id)
       reported_[id] = -1;

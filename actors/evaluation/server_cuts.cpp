@@ -7,8 +7,9 @@
 // worker may report only its private tensors, which it never shares, and then
 // needs the servers' parameters.
 //
-// `has_idle_nodes` marks a federated run. `result.server` is the id of the
-// first server, and so also the number of workers.
+// `has_idle_nodes` marks a federated run, in which only workers and edges with
+// activity get rows. `result.server` is the id of the first server, and so also
+// the number of workers.
 
 #include "actors/evaluation/server_cuts.hpp"
 

@@ -74,25 +74,17 @@ membership_config make_membership_config(const run_plan& plan,
 evaluator_config make_evaluator_config(const run_plan& plan,
                                        compute_service& compute,
                                        run_observer& observer) {
-  evaluator_config result;
-  result.model = plan.model;
-  result.options = plan.training.options;
+  evaluator_config result{plan.training};
   result.result = plan.result;
   result.chunk = plan.scenario.evaluation_batch_size;
   result.top = plan.scenario.evaluation_top_k;
   result.mean_model = plan.scenario.evaluation_mean_model;
-  result.at_start = plan.training.evaluates_at_start;
-  result.times = plan.training.times;
   result.stopping = stopping_of(plan);
-  result.nodes = plan.training.nodes;
-  result.servers = plan.training.servers;
-  result.has_idle_nodes = plan.training.has_idle_nodes;
   if (auto every = intervals_of(plan); every.checkpoint > 0 && plan.facts.rounds
                                        && plan.result.are_personal
                                        && !plan.training.times.has_interval())
     result.checkpoints = {every.checkpoint, every.evaluation,
                           plan.facts.rounds->personal_models};
-  result.tracks_counter_resets = plan.membership != nullptr;
   result.spill = make_payload_spill();
   result.pool = &compute.pool();
   result.observer = &observer;

@@ -46,7 +46,7 @@ evaluator_config two_peers(run_observer& observer) {
   evaluator_config result;
   result.nodes = 2;
   result.mean_model = false;
-  result.tracks_counter_resets = true;
+  result.is_elastic = true;
   result.observer = &observer;
   return result;
 }
