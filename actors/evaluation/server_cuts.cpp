@@ -363,15 +363,14 @@ void server_cuts::visit_state(state_visitor& visitor,
   auto visit_field = [&](const char* description, auto& value) {
     visit_serialized(system, visitor, description, value);
   };
+  auto visit_values = [&](const char* name, auto& map, const char* field) {
+    visit_map(visitor, name, map,
+              [&](auto& value) { visit_field(field, value); });
+  };
   visit_map(visitor, "parts", slices_,
-            [&](std::map<node_id, evaluation_report>& reports) {
-              visit_map(
-                visitor, "servers", reports,
-                [&](evaluation_report& part) { visit_field("part", part); });
-            });
+            [&](auto& reports) { visit_values("servers", reports, "part"); });
   visit_field("server_model", server_model_);
-  visit_map(visitor, "awaiting_server", awaiting_server_,
-            [&](evaluation_report& report) { visit_field("report", report); });
+  visit_values("awaiting_server", awaiting_server_, "report");
   visit_map(visitor, "personal_models", personal_models_,
             [&](snapshot_evaluated& model) {
               visit_field("report", model.report);
@@ -379,15 +378,11 @@ void server_cuts::visit_state(state_visitor& visitor,
             });
   if (!latest_models_.empty() || is_state_reader(visitor))
     visit_added(visitor, "checkpoints", [&] {
-      visit_map(
-        visitor, "latest_models", latest_models_,
-        [&](evaluation_report& model) { visit_field("report", model); });
+      visit_values("latest_models", latest_models_, "report");
     });
   visit_value(visitor, "reported", reported_);
   visit_field("offline", offline_);
-  visit_map(
-    visitor, "accounts", edge_counters_,
-    [&](std::vector<edge_record>& edges) { visit_field("edges", edges); });
+  visit_values("accounts", edge_counters_, "edges");
 }
 
 } // namespace caps
