@@ -146,10 +146,8 @@ public:
 
   const task_description& describe() const noexcept { return description_; }
 
-  const parameter_layout& layout() const noexcept { return *layout_ptr(); }
-
-  const std::shared_ptr<const parameter_layout>& layout_ptr() const noexcept {
-    return description_.layout;
+  const parameter_layout& layout() const noexcept {
+    return *description_.layout;
   }
 
   /// Prepares for `threads` concurrent calls, so that setup does not delay the

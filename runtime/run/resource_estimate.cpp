@@ -528,8 +528,8 @@ step_profile measure_step(const run_plan& plan) {
   result.gradient_seconds = gradient_seconds(plan, plan.training, tensors);
   // Unlike a built-in optimizer, a task's can take as long as the gradient.
   if (plan.optimizers.inner && !plan.model->describe().has_custom_step) {
-    auto rule
-      = training.optimizer->make(plan.model->layout_ptr(), training.options);
+    auto rule = training.optimizer->make(plan.describe_model().layout,
+                                         training.options);
     auto next = tensors.weights.clone();
     result.gradient_seconds += mean_seconds_of(
       [&] { rule->step(tensors.weights, tensors.gradient, next); });
