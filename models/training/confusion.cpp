@@ -19,8 +19,8 @@ std::optional<double> share_of(int64_t part, int64_t whole) {
 confusion_matrix::confusion_matrix(int64_t classes)
   : classes_(classes), counts_(static_cast<size_t>(classes * classes)) {}
 
-void confusion_matrix::add(int64_t actual, int64_t predicted, int64_t times) {
-  counts_[place(actual, predicted)] += times;
+void confusion_matrix::add(int64_t actual, int64_t predicted) {
+  ++counts_[place(actual, predicted)];
 }
 
 confusion_matrix& confusion_matrix::operator+=(const confusion_matrix& other) {

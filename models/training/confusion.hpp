@@ -15,9 +15,9 @@ public:
   /// Creates a matrix of zeros.
   explicit confusion_matrix(int64_t classes = 0);
 
-  /// Counts `times` samples.
+  /// Counts a sample.
   /// @pre `actual` and `predicted` are in [0, classes)
-  void add(int64_t actual, int64_t predicted, int64_t times = 1);
+  void add(int64_t actual, int64_t predicted);
 
   /// Adds the counts of `other`.
   /// @pre both have the same number of classes
