@@ -1,9 +1,6 @@
 // Charges a node simulated time for optimizer steps and compression.
-//
-// Handlers run in zero simulated time, so the bytes that they read and write
-// become a backlog: time for which the node's next messages and its next
-// gradient must wait. `preempted_` is the work that was scheduled during a
-// gradient computation. It is charged when that computation ends.
+// `preempted_` is the work that was scheduled during a gradient computation. It
+// is charged when that computation ends.
 
 #include "actors/compute/device_timeline.hpp"
 

@@ -1,8 +1,5 @@
 // Decides for the evaluator after each cut (one evaluation of all result
-// models, at a position such as epoch 3) whether the run ends early: by
-// [stopping], because a privacy budget is spent, or at the request of a
-// callback. The models of the deciding cut are the run's result, even if the
-// nodes have trained further.
+// models, at a position such as epoch 3) whether the run ends early.
 
 #include "actors/evaluation/early_stopping.hpp"
 

@@ -1,10 +1,5 @@
-// The actor in front of the evaluator, which blocks while it scores a model.
-// This actor stays responsive: it forwards the nodes' reports in order, and has
-// final models saved as soon as they arrive.
-//
-// On the real clock it also limits the unscored models. Once one node has
-// `unscored_reports_max` of them, all nodes wait. With evaluations by time,
-// the next cut (one evaluation of all nodes) is skipped instead.
+// The actor in front of the evaluator. It has final models saved at once, and
+// on the real clock limits the number of unscored models.
 
 #include "actors/evaluation/evaluation_queue.hpp"
 

@@ -1,7 +1,4 @@
-// Scores models on validation and test data, using the whole compute pool and
-// no simulated time. The evaluator calls it for each reported model. The first
-// exception fails the run, and later models get no scores. Reporting continues,
-// so that the final weights are saved.
+// Scores the reported models on validation and test data, for the evaluator.
 
 #include "actors/evaluation/model_scorer.hpp"
 

@@ -1,12 +1,9 @@
 // Collects the cuts of a decentralized run, for the evaluator. A cut is one
 // model from each peer at the same position, such as the end of epoch 3.
 //
-// Each model is scored on arrival. The cut is closed once all live nodes have
-// reached its position, because the consensus distance and the mean model need
-// all models. Closing reports its rows of metrics and may stop the run early.
-// Of a model in parts, the joined model is scored instead, when the cut closes.
-// The file also computes the consensus distance of single communication rounds,
-// for rounds.csv.
+// Closing a cut reports its rows of metrics and may stop the run early. The
+// file also computes the consensus distance of single communication rounds, for
+// rounds.csv.
 
 #include "actors/evaluation/peer_cuts.hpp"
 

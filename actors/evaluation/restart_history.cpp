@@ -1,7 +1,5 @@
-// Lets the evaluator present a restarted node as one continuous node. After its
-// process is lost, a node counts its traffic from 0 again (a reset), and does
-// not know which positions (epochs, steps, rounds or time intervals) it has
-// already reported. This file corrects its counters and positions.
+// Lets the evaluator present a restarted node as one continuous node. At a
+// reset, the node begins to count its traffic from 0 again.
 
 #include "actors/evaluation/restart_history.hpp"
 

@@ -1,8 +1,5 @@
-// Reports a node's events to an `event_sink`, such as the recorder. An event is
-// the handling of one message, timer or finished computation. The tracer
-// collects its digests of messages, gradient and parameters, which a replay
-// compares, and tags the messages and timers that it causes. Without a sink, no
-// event is traced and `event_` stays empty.
+// Reports a node's events to an `event_sink`, such as the recorder. Without a
+// sink, no event is traced and `event_` stays empty.
 //
 // `replaced` means that the event has changed the weights. A message is
 // `versioned` if its sender has stated the version of the parameters that it is

@@ -1,7 +1,6 @@
 // The inputs and results of one gradient computation, which the node shares
-// with a compute thread. The node calls `bind` to give the job its model, a
-// compute thread calls `run`, and the node then calls `commit`. A job may
-// instead compute only the loss, or run a function of the protocol.
+// with a compute thread. A job may instead compute only the loss, or run a
+// function of the protocol.
 //
 // Personal parameters are those that a node trains for itself and never sends.
 // `private_batch` is set under DP-SGD. `missing` flags the parameter tensors

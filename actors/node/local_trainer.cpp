@@ -1,12 +1,6 @@
-// Speeds up the local steps of a Python task. Copying the model to the Python
-// executor (the process that runs the task) and back for each step is slow, so
-// the executor takes several steps ahead of time, as one `step_sequence`. The
-// node still handles one event per step, but gets only a record of it, without
-// tensors.
-//
-// If anything accesses the model in between, the sequence ends, and the steps
-// that the node has taken so far are computed again. Both ways give the same
-// bits. An inner step is one that more local steps follow.
+// Speeds up the local steps of a Python task, by letting its executor (the
+// process that runs the task) take several steps ahead of time. An inner step
+// is one that more local steps follow.
 
 #include "actors/node/local_trainer.hpp"
 

@@ -1,8 +1,5 @@
-// Selects the model that `node_reporter` sends for evaluation and saving.
-// Usually that is the node's current model. But the model of the last complete
-// round (`kept_`) is reported if the node trains a replica of an outer model,
-// as in DiLoCo, if a server is in the middle of an update, or if a synchronous
-// node is evaluated or stopped by time.
+// Selects the model that `node_reporter` sends for evaluation and saving: the
+// current one, or that of the last complete round (`kept_`).
 //
 // A node that `idles` is a client or a site aggregator of a federated run, and
 // holds no model between its rounds. `reset` only treats the current model as

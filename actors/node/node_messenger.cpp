@@ -1,8 +1,5 @@
-// Sends a node's messages and sets its timers. Each message gets a stamp
-// (sender, step and sequence number), is checked against the size limits,
-// counted and recorded, and then goes to the `outbox`. While the simulated
-// device is busy with earlier work, such as an optimizer step, a protocol's
-// messages wait in a queue.
+// Sends a node's messages and sets its timers. Each message is stamped, checked
+// against the size limits, counted and recorded, and then goes to the `outbox`.
 
 #include "actors/node/node_messenger.hpp"
 

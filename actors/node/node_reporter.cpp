@@ -2,8 +2,6 @@
 // adds its weights to the recording. `disclosures_.release` removes from each
 // what [privacy] withholds.
 //
-// A report's position is the number of the epoch, step, round or time interval
-// that it ends. The evaluator combines the reports of one position into a cut.
 // A node that `idles` is a federated client. `gate_` counts the reports that
 // the evaluator has yet to confirm.
 //

@@ -1,7 +1,5 @@
-// One gradient of DP-SGD (Abadi et al. 2016, algorithm 1): the sum of the
-// clipped gradients of a Poisson batch, plus noise, over the expected batch
-// size. If the privacy budget is spent, `random_` is empty and the gradient is
-// zero.
+// One gradient of DP-SGD (Abadi et al. 2016, algorithm 1). If the privacy
+// budget is spent, `random_` is empty and the gradient is zero.
 
 #include "actors/node/private_gradient.hpp"
 

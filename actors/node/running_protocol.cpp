@@ -1,7 +1,5 @@
-// Owns a node's protocol instance, and migrates its state when options change
-// mid-run. A fork does that. A node cannot report a failure before it starts,
-// so an exception from the protocol's constructor is kept, and rethrown when
-// the instance is used.
+// Owns a node's protocol instance, and migrates its state when a fork changes
+// options mid-run.
 
 #include "actors/node/running_protocol.hpp"
 

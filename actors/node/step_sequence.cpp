@@ -1,11 +1,6 @@
-// Consecutive local steps that the Python executor takes without returning the
-// model in between. The executor is the process that runs the task. A compute
-// thread calls `run`, which takes the steps ahead of the node and publishes a
-// record (loss, norm and time) of each. If the node needs the model after fewer
-// steps than have run, `commit` repeats those from the start.
-//
-// A step that throws or is not finite ends `run` silently, without a record.
-// The node then repeats that step as an ordinary job, which reports the error.
+// Consecutive local steps that the Python executor, the process that runs the
+// task, takes ahead of the node and without returning the model in between.
+// Each step has a record of its loss, norm and time.
 
 #include "actors/node/step_sequence.hpp"
 

@@ -1,7 +1,5 @@
 // Tracks a node's current and pending membership views for `node_membership`. A
-// view is a numbered list of the live nodes. Nodes enter it at different times,
-// so `classify` decides whether a message from another view is delivered,
-// deferred or dropped.
+// view is a numbered list of the live nodes.
 //
 // An edge is reset if its protocol state must start afresh, for example because
 // the neighbor has rejoined. `since_` has the view in which each incoming edge
@@ -87,8 +85,6 @@ const node_view* view_tracker::joining_view() const {
   return !next_.empty() && next_.front().begins ? &next_.front() : nullptr;
 }
 
-/// Returns the nodes that proposals have reported as gone, but that are still
-/// in the current view. The protocol must not wait for them.
 std::set<node_id> view_tracker::lost() const {
   std::set<node_id> result;
   for (const auto& [number, gone] : lost_)

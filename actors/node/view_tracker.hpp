@@ -66,8 +66,8 @@ public:
     lost_[number].insert(gone.begin(), gone.end());
   }
 
-  /// Returns the nodes lost in pending views. They send nothing more in the
-  /// current view.
+  /// Returns the nodes lost in pending views. They are still in the current
+  /// view, but send nothing more, so the protocol must not wait for them.
   std::set<node_id> lost() const;
 
   /// Queues a view.

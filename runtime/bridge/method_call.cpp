@@ -1,11 +1,7 @@
 // Calls one method of a Python protocol, and serves the requests with which
 // that method reads the node's tensors and starts operations. The method runs
 // in a Python subprocess (the executor), and gets copies of tensors through
-// shared memory (the arena). Changes to these copies are written back to the
-// node. All answers are logged, so that after a crash a new executor can repeat
-// the method without performing any operation twice. `reads` lists the tensors
-// that the method read in its previous call. They are sent unasked
-// (prefetched), to save round trips.
+// shared memory (the arena).
 
 #include "runtime/bridge/method_call.hpp"
 

@@ -218,7 +218,6 @@ void python_optimizer::take_step(const at::Tensor& weights,
   pool.run("optimizer", pool.device_affinity(node), vectors, job);
 }
 
-/// Counts a step's memory traffic, from which its simulated time follows.
 void python_optimizer::count_step(int64_t element_size) const {
   // A step reads the gradient, and reads and writes the weights and the state.
   auto bytes = static_cast<double>(layout_->numel() * element_size);

@@ -61,7 +61,8 @@ public:
   void import_state(python_executor& executor, exported_state exported,
                     task_wire::optimizer_output returned);
 
-  /// Reports the memory traffic of one step.
+  /// Reports the memory traffic of one step, from which its simulated time
+  /// follows.
   /// @param element_size the size of one weight, in bytes
   void count_step(int64_t element_size) const;
 
