@@ -126,9 +126,6 @@ void outbox::route(const link& target, caf::message&& content,
   }
 }
 
-/// Sends an uncounted message that must arrive after all earlier ones, so it
-/// takes the same path as they do. A `caf::flush_atom` is not delivered, but
-/// makes an emulated link deliver those earlier messages at once.
 void outbox::broadcast_control(const caf::message& content) const {
   for (const auto& outgoing : links_) {
     transfer control{{id_, outgoing.to}, outgoing.handle, content};

@@ -120,9 +120,10 @@ public:
   /// Sends an uncounted message to any node, past the simulated links.
   void send_directly(node_id to, caf::message content);
 
-  /// Sends an uncounted control message over all links without a delay
-  /// injector, ordered after earlier messages. It announces a snapshot or the
-  /// end of this node.
+  /// Sends an uncounted control message over all links. It announces a snapshot
+  /// or the end of this node, and takes the same path as the earlier messages,
+  /// so that it arrives after them. A `caf::flush_atom` is not delivered, but
+  /// makes an emulated link deliver those messages at once.
   void broadcast_control(const caf::message& content) const;
 
   /// Sends a notice at once, unless a network partition cuts the link.
