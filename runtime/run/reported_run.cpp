@@ -16,6 +16,7 @@
 #include "runtime/engine/planning/run_length.hpp"
 #include "runtime/os/file_descriptors.hpp"
 #include "runtime/os/json_output.hpp"
+#include "runtime/os/memory_meter.hpp"
 #include "runtime/os/setup_phase.hpp"
 #include "runtime/os/standard_streams.hpp"
 #include "runtime/os/subprocess.hpp"
@@ -27,6 +28,7 @@
 #include "runtime/recording/store/recording_metadata.hpp"
 #include "runtime/recording/store/recording_part.hpp"
 #include "runtime/recording/store/run_snapshot_io.hpp"
+#include "runtime/reporting/outputs/availability.hpp"
 #include "runtime/reporting/outputs/checkpoint_files.hpp"
 #include "runtime/reporting/outputs/client_report.hpp"
 #include "runtime/reporting/outputs/console.hpp"
@@ -60,43 +62,6 @@
 namespace caps {
 
 namespace {
-
-/// Describes the large model of [target], whose costs the run simulates.
-std::optional<target_description> describe_target(const run_plan& plan) {
-  if (plan.training.target == nullptr)
-    return {};
-  const auto& target = plan.scenario.target;
-  return target_description{.name = target.name,
-                            .parameters = plan.training.target->layout.numel(),
-                            .dtype = target.dtype,
-                            .tokens_per_step = target.tokens_per_step,
-                            .timing_only = target.timing_only,
-                            .note = plan.facts.outline.target_note};
-}
-
-run_description describe_run(const run_plan& plan,
-                             const run_settings& settings) {
-  const auto& scenario = plan.scenario;
-  const auto& training = plan.training;
-  return {.scenario = scenario.name,
-          .clock = scenario.clock,
-          .protocol = scenario.protocol.name(),
-          .task_optimizer
-          = plan.optimizers.inner.value_or(task_optimizer{}).name,
-          .task_outer_optimizer
-          = plan.optimizers.outer.value_or(task_optimizer{}).name,
-          .seed = training.seed,
-          .threads = settings.threads,
-          .processes = settings.processes,
-          .facts = plan.facts,
-          .is_elastic = plan.membership != nullptr,
-          .unit = training.report_unit(),
-          .selection = plan.metrics,
-          .declared = declared_metrics(plan),
-          .target = describe_target(plan),
-          .result = plan.result,
-          .duration_seconds = to_seconds(training.times.duration)};
-}
 
 /// An extrapolated run predicts its totals from several short simulations. The
 /// run itself is the first of them, and this function simulates the others.
@@ -693,9 +658,8 @@ exit_code run_and_report(const run_plan& plan, const run_settings& settings,
   auto& committer = all.add<output_committer>(results, options);
   auto recording = add_recorder(plan, settings, options, log, all);
   committer.watch(recording);
-  auto description = describe_run(plan, settings);
   auto& metrics
-    = all.add<metrics_csv>(out / "metrics.csv", description.declared,
+    = all.add<metrics_csv>(out / "metrics.csv", declared_metrics(plan),
                            plan.scenario.report_unit(), options.on_row);
   auto resumes_from_snapshot = options.caught_up && settings.from != nullptr;
   if (resumes_from_snapshot)
@@ -706,15 +670,16 @@ exit_code run_and_report(const run_plan& plan, const run_settings& settings,
                        ? &add_tensorboard_observer(plan, out, all)
                        : nullptr;
   add_weight_writers(plan, options, results, all);
-  const auto& rates = all.add<throughput>(plan, std::move(longer_runs));
-  auto& outcome = all.add<summary>(out / "summary.json", description, memory);
-  outcome.attach(rates);
-  if (privacy)
-    outcome.attach(*privacy);
-  if (recording != nullptr)
-    outcome.attach(*recording);
-  if (availability_stats != nullptr)
-    outcome.attach(*availability_stats);
+  run_description description{
+    .plan = plan,
+    .threads = settings.threads,
+    .processes = settings.processes,
+    .memory = memory,
+    .rates = all.add<throughput>(plan, std::move(longer_runs)),
+    .attendance = availability_stats,
+    .privacy = privacy ? &*privacy : nullptr,
+    .recording = recording};
+  auto& outcome = all.add<summary>(out / "summary.json", description);
   auto clients = plan.scenario.evaluation_per_client
                    ? &all.add<client_report>(describe_clients(plan))
                    : nullptr;
@@ -723,14 +688,7 @@ exit_code run_and_report(const run_plan& plan, const run_settings& settings,
     all.add(options.extra_observer->make_observer(plan));
   console* terminal = nullptr;
   if (!options.quiet && !options.json) {
-    terminal = &all.add<console>(stdout, description);
-    if (availability_stats != nullptr)
-      terminal->attach(*availability_stats);
-    if (models_throughput(plan))
-      terminal->attach(rates);
-    if (privacy)
-      terminal->attach(*privacy);
-    terminal->attach(memory);
+    terminal = &all.add<console>(description);
     if (resumes_from_snapshot)
       terminal->skip_restored_rows();
     if (settings.setup != nullptr)

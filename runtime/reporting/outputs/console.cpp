@@ -8,7 +8,9 @@
 
 #include "messages/base/line_wrap.hpp"
 #include "models/kernels/device/device.hpp"
+#include "runtime/engine/planning/compute_plan.hpp"
 #include "runtime/os/memory_meter.hpp"
+#include "runtime/reporting/outputs/availability.hpp"
 #include "runtime/reporting/outputs/metric_format.hpp"
 #include "runtime/reporting/outputs/privacy_report.hpp"
 #include "runtime/reporting/outputs/throughput.hpp"
@@ -19,6 +21,7 @@
 #include <algorithm>
 #include <array>
 #include <cmath>
+#include <cstdio>
 #include <utility>
 
 #include <unistd.h>
@@ -93,7 +96,7 @@ std::string describe_parallelism(const run_description& run) {
   if (run.processes <= 1)
     return quantity(static_cast<int64_t>(run.threads), "thread", "threads");
   return fmt::format("{} processes, {} membership", run.processes,
-                     run.is_elastic ? "elastic" : "fixed");
+                     run.plan.membership ? "elastic" : "fixed");
 }
 
 } // namespace
@@ -123,28 +126,28 @@ std::string clock_text(double seconds) {
                         : fmt::format("{:.2f} h", seconds / 3600);
 }
 
-console::console(std::FILE* out, run_description run)
-  : out_(out), run_(std::move(run)), terminal_(isatty(fileno(out)) != 0) {}
+console::console(const run_description& run)
+  : run_(run), terminal_(isatty(STDOUT_FILENO) != 0) {}
 
 void console::print_header(const std::filesystem::path& results) {
-  const auto& outline = run_.facts.outline;
-  auto subject = run_.facts.has_model
+  const auto& outline = plan_.facts.outline;
+  auto subject = plan_.facts.has_model
                    ? fmt::format("{} ({} parameters) on {}", outline.model,
-                                 run_.facts.parameters, outline.dataset)
+                                 plan_.facts.parameters, outline.dataset)
                    : outline.model;
-  print(fmt::format("{}: {}, {}, {}, {} clock, {}\n", run_.scenario,
-                    outline.describe_nodes(), run_.protocol, subject,
-                    run_.clock, describe_parallelism(run_)));
+  print(fmt::format("{}: {}, {}, {}, {} clock, {}\n", plan_.scenario.name,
+                    outline.describe_nodes(), plan_.scenario.protocol.name(),
+                    subject, plan_.scenario.clock, describe_parallelism(run_)));
   // Wrapping would break a path at its spaces.
-  std::fprintf(out_, "results in %s\n", results.c_str());
-  std::fflush(out_);
-  if (run_.target)
-    print(run_.target->note + "\n");
+  std::printf("results in %s\n", results.c_str());
+  std::fflush(stdout);
+  if (plan_.training.target)
+    print(outline.target_note + "\n");
 }
 
 void console::print(std::string_view text) {
-  std::fputs(wrapped(text).c_str(), out_);
-  std::fflush(out_);
+  std::fputs(wrapped(text).c_str(), stdout);
+  std::fflush(stdout);
 }
 
 void console::notify(const run_event& event) {
@@ -179,8 +182,8 @@ void console::count_steps(node_id node, int64_t step) {
   // If the run counts rounds, progress is the step count of the first server,
   // whose id is `training_nodes`. Otherwise it is the sum of the training
   // nodes' steps.
-  if (run_.facts.rounds ? node != run_.roles().training_nodes
-                        : node >= run_.roles().training_nodes)
+  if (plan_.facts.rounds ? node != roles_.training_nodes
+                         : node >= roles_.training_nodes)
     return;
   auto& last = steps_[node];
   steps_done_ += std::max<int64_t>(0, step - last);
@@ -192,17 +195,17 @@ void console::add_row(const metrics_row& row) {
   seconds_done_ = std::max(seconds_done_, row.time);
   count_steps(row.node, row.step);
   metrics_.add(row);
-  if (run_.roles().servers == 0)
+  if (roles_.servers == 0)
     collect(row);
   else
     collect_with_servers(row);
 }
 
 void console::collect_with_servers(const metrics_row& row) {
-  if (row.node == run_.roles().training_nodes && !row.crashed) {
+  if (row.node == roles_.training_nodes && !row.crashed) {
     pending_rows_.insert(pending_rows_.begin(), row);
     print_evaluation(std::exchange(pending_rows_, {}));
-  } else if (run_.result.are_personal && row.is_scored()) {
+  } else if (plan_.result.are_personal && row.is_scored()) {
     std::erase_if(pending_rows_,
                   [&](const metrics_row& x) { return x.node == row.node; });
     pending_rows_.emplace_back(row).train = {}; // the server repeats them
@@ -215,12 +218,12 @@ void console::collect(const metrics_row& row) {
     flush_rows();
   pending_rows_.push_back(row);
   if (pending_rows_.size() + crashed_
-      == static_cast<size_t>(run_.roles().training_nodes))
+      == static_cast<size_t>(roles_.training_nodes))
     flush_rows();
 }
 
 void console::flush_rows() {
-  if (run_.roles().servers > 0)
+  if (roles_.servers > 0)
     return;
   // The rows of crashed nodes alone are no evaluation.
   auto crashed = std::ranges::count(pending_rows_, true, &metrics_row::crashed);
@@ -238,27 +241,27 @@ void console::finish(const run_end& end) {
   auto has_rows = !metrics_.last_rows().empty();
   if (has_rows)
     print_table();
-  if (throughput_ != nullptr && has_rows)
-    print("\n" + to_text(throughput_->conclude()) + "\n");
+  if (has_rows && models_throughput(plan_))
+    print("\n" + to_text(run_.rates.conclude()) + "\n");
   if (evaluation_wait_ >= 1)
     print(
       fmt::format("\ntraining waited {} for evaluations; evaluate less often "
                   "or lower evaluation.test_samples\n",
                   human_seconds(evaluation_wait_)));
-  if (availability_ != nullptr)
-    if (auto costs = availability_->conclude(); costs.views > 0)
+  if (run_.attendance != nullptr)
+    if (auto costs = run_.attendance->conclude(); costs.views > 0)
       print("\n" + to_text(costs) + "\n");
-  if (run_.target && has_rows)
-    print("\n" + run_.target->note + "\n");
-  if (privacy_ != nullptr)
-    print("\n" + privacy_->text());
+  if (plan_.training.target && has_rows)
+    print("\n" + plan_.facts.outline.target_note + "\n");
+  if (run_.privacy != nullptr)
+    print("\n" + run_.privacy->text());
   print_status(end);
 }
 
 void console::print_stopping(const stopping_report& report) {
   flush_rows();
   clear_bar();
-  auto unit = unit_name(run_.unit);
+  auto unit = unit_name(plan_.training.report_unit());
   if (!report.reason.empty())
     print(fmt::format("stopped early at {} {} ({})\n", unit, report.position,
                       report.reason));
@@ -279,30 +282,31 @@ void console::print_status(const run_end& end) {
 }
 
 double console::fraction_done(double now) const {
-  if (run_.facts.steps_total)
+  if (plan_.facts.steps_total)
     return static_cast<double>(steps_done_)
-           / static_cast<double>(*run_.facts.steps_total);
+           / static_cast<double>(*plan_.facts.steps_total);
   // The run is limited by `training.duration`. Simulated time is known only
   // from evaluations, but on the real clock the bar can advance between them.
-  return std::max(seconds_done_, run_.clock == "virtual" ? 0.0 : now)
-         / run_.duration_seconds;
+  return std::max(seconds_done_, plan_.scenario.clock == "virtual" ? 0.0 : now)
+         / to_seconds(plan_.training.times.duration);
 }
 
 void console::draw_bar() {
   auto now = stopwatch_.seconds();
-  if (!terminal_ || (!run_.facts.steps_total && run_.duration_seconds <= 0)
+  if (!terminal_
+      || (!plan_.facts.steps_total && !plan_.training.times.has_duration())
       || now - bar_drawn_at_ < bar_interval_seconds)
     return;
   bar_drawn_at_ = now;
   auto share = std::clamp(fraction_done(now), 0.0, 1.0);
   auto filled = static_cast<int>(std::lround(share * bar_width));
-  auto done = run_.facts.rounds ? steps_done_ : recent_steps_;
+  auto done = plan_.facts.rounds ? steps_done_ : recent_steps_;
   auto text = fmt::format("\r\x1b[K[{:#<{}}{:.<{}}] {:3.0f} %", "", filled, "",
                           bar_width - filled, 100 * share);
   if (auto gained = share - fraction_restored_; gained > 0 && now > 0) {
     auto rate = static_cast<double>(done) / now;
-    text += run_.facts.rounds ? fmt::format("  {:.2f} rounds/s", rate)
-                              : fmt::format("  {:.0f} steps/s", rate);
+    text += plan_.facts.rounds ? fmt::format("  {:.2f} rounds/s", rate)
+                               : fmt::format("  {:.0f} steps/s", rate);
     text += fmt::format("  {} left", human_seconds(now * (1 - share) / gained));
   }
   print(text);
@@ -325,16 +329,18 @@ void console::print_evaluation(const std::vector<metrics_row>& rows) {
   // have nothing to show.
   auto has_metrics
     = [](const metrics_row& x) { return !x.train.empty() || x.is_scored(); };
-  if (!run_.facts.has_model && std::ranges::none_of(rows, has_metrics))
+  if (!plan_.facts.has_model && std::ranges::none_of(rows, has_metrics))
     return;
-  auto length = run_.facts.length ? fmt::format("/{}", *run_.facts.length) : "";
-  auto text = fmt::format("{} {}{} at {}", unit_name(run_.unit), first.position,
-                          length, clock_text(metrics.time));
+  auto length
+    = plan_.facts.length ? fmt::format("/{}", *plan_.facts.length) : "";
+  auto text
+    = fmt::format("{} {}{} at {}", unit_name(plan_.training.report_unit()),
+                  first.position, length, clock_text(metrics.time));
   // Say so if the means cover only some of the training nodes.
   auto live = std::ranges::count(rows, false, &metrics_row::crashed);
-  if (auto nodes = live - (run_.roles().servers > 0 ? 1 : 0);
-      nodes > 0 && nodes < run_.roles().training_nodes)
-    text += fmt::format("  {} of {} nodes", nodes, run_.roles().training_nodes);
+  if (auto nodes = live - (roles_.servers > 0 ? 1 : 0);
+      nodes > 0 && nodes < roles_.training_nodes)
+    text += fmt::format("  {} of {} nodes", nodes, roles_.training_nodes);
   auto scores = scores_text(metrics);
   append_part(text, "  ", training_text(metrics, !scores.empty()));
   append_part(text, "  ", scores);
@@ -363,13 +369,13 @@ void console::print_table() {
   for (const auto& [node, row] : last) {
     // Show the first server even beyond the limit, because its row may have the
     // run's test metrics.
-    if (shown >= table_rows_max && node != run_.roles().training_nodes)
+    if (shown >= table_rows_max && node != roles_.training_nodes)
       continue;
     ++shown;
     std::string remark;
-    auto is_server = node >= run_.roles().training_nodes;
+    auto is_server = node >= roles_.training_nodes;
     if (is_server)
-      remark = fmt::format("  {}", run_.roles().role_of(node));
+      remark = fmt::format("  {}", roles_.role_of(node));
     if (row.crashed)
       remark += "  crashed";
     else if (std::ranges::binary_search(excluded_, node))
@@ -390,28 +396,29 @@ std::string console::result_text() const {
   auto text = scores_text(metrics);
   if (text.empty())
     text = training_text(metrics, /*only_loss=*/false);
-  if (text.empty() || (run_.target && run_.target->timing_only))
+  if (text.empty()
+      || (plan_.training.target && plan_.scenario.target.timing_only))
     return "";
   if (auto distance
       = metrics.get(metric_column{csv_columns::consensus_distance});
-      distance && run_.roles().servers == 0 && run_.roles().training_nodes > 1)
+      distance && roles_.servers == 0 && roles_.training_nodes > 1)
     text += fmt::format(", consensus distance {:.4g}", // never "-nan"
                         std::abs(*distance));
   // If the result is not simply the mean of all nodes, say what it includes.
   auto scored
     = std::ranges::count_if(metrics_.last_rows(), [&](const auto& entry) {
-        return run_.result.includes(entry.first) && entry.second.is_scored()
+        return plan_.result.includes(entry.first) && entry.second.is_scored()
                && !std::ranges::binary_search(excluded_, entry.first);
       });
   const auto& data = metrics.metrics(csv_columns::test).empty()
-                       ? run_.result.validation
-                       : run_.result.test;
-  if (run_.result.is_joined())
+                       ? plan_.result.validation
+                       : plan_.result.test;
+  if (plan_.result.is_joined())
     text += "; joined model";
-  else if (run_.result.are_personal && scored > 0)
+  else if (plan_.result.are_personal && scored > 0)
     text += fmt::format(
       "; mean of the personal models of {} of {} nodes, on {} data", scored,
-      run_.roles().training_nodes, data.own.empty() ? "common" : "their own");
+      roles_.training_nodes, data.own.empty() ? "common" : "their own");
   // The last evaluation may have included nodes that the final metrics do not.
   else if (!excluded_.empty())
     text += "; mean without "
@@ -423,12 +430,12 @@ std::string console::result_text() const {
 std::string console::time_text() const {
   auto text = human_seconds(wall_seconds_) + " on the wall clock";
   // An extrapolated run has simulated only a part of its time.
-  if (run_.clock == "virtual" && !run_.facts.extrapolation)
+  if (plan_.scenario.clock == "virtual" && !plan_.facts.extrapolation)
     text = fmt::format("{} simulated, {}",
                        clock_text(metrics_.final_values(excluded_).time), text);
-  if (terminal_ && memory_ != nullptr)
+  if (terminal_)
     text += ", peak memory "
-            + human_bytes(static_cast<double>(memory_->peak_bytes()));
+            + human_bytes(static_cast<double>(run_.memory.peak_bytes()));
   return text;
 }
 

@@ -2,11 +2,9 @@
 
 #include "actors/observation/run_metrics.hpp"
 #include "actors/observation/run_observer.hpp"
-#include "runtime/reporting/outputs/availability.hpp"
 #include "runtime/reporting/outputs/run_description.hpp"
 #include "runtime/reporting/outputs/stopwatch.hpp"
 
-#include <cstdio>
 #include <filesystem>
 #include <map>
 #include <string>
@@ -15,17 +13,12 @@
 
 namespace caps {
 
-class memory_meter;
-class privacy_report;
-class throughput;
-
-/// Prints a run's progress: one line per evaluation and a final table of the
-/// nodes. On a terminal, it also draws a progress bar with throughput and
-/// remaining time.
+/// Prints a run's progress to standard output: one line per evaluation and a
+/// final table of the nodes. On a terminal, it also draws a progress bar with
+/// throughput and remaining time, and shows the peak memory.
 class console final : public run_observer {
 public:
-  /// Writes to `out`, which it does not own.
-  console(std::FILE* out, run_description run);
+  explicit console(const run_description& run);
 
   /// Prints text. Write errors are ignored, so a closed pipe does not stop the
   /// run.
@@ -37,22 +30,6 @@ public:
   /// Prints no evaluations until `run_resumed`, because the earlier command has
   /// printed them.
   void skip_restored_rows() noexcept { skips_rows_ = true; }
-
-  /// Adds availability statistics to the final output. `source` must receive
-  /// events before this observer and outlive it.
-  void attach(const availability& source) { availability_ = &source; }
-
-  /// Adds utilization and throughput. `source` must receive events before this
-  /// observer and outlive it.
-  void attach(const throughput& source) { throughput_ = &source; }
-
-  /// Adds the privacy guarantee. `source` must receive events before this
-  /// observer and outlive it.
-  void attach(const privacy_report& source) { privacy_ = &source; }
-
-  /// Adds the peak memory to the final output on a terminal. `source` must
-  /// outlive this observer.
-  void attach(const memory_meter& source) { memory_ = &source; }
 
   /// Describes the final metrics; empty if there are none. Call after the run.
   std::string result_text() const;
@@ -82,12 +59,9 @@ private:
   /// arrives, together with the scores of any personal models.
   void collect_with_servers(const metrics_row& row);
 
-  std::FILE* out_;
-  const availability* availability_ = nullptr;
-  const throughput* throughput_ = nullptr;
-  const privacy_report* privacy_ = nullptr;
-  const memory_meter* memory_ = nullptr;
   run_description run_;
+  const run_plan& plan_ = run_.plan;
+  const node_roles& roles_ = plan_.facts.outline.roles;
   bool terminal_;
   bool bar_shown_ = false;
   bool skips_rows_ = false;
@@ -112,7 +86,7 @@ private:
   size_t crashed_ = 0;
   /// See `run_end::excluded_nodes`.
   std::vector<node_id> excluded_;
-  run_metrics metrics_ = run_.roles().metrics(run_.facts.has_model);
+  run_metrics metrics_ = roles_.metrics(plan_.facts.has_model);
 };
 
 /// Formats a size in SI units, such as "1.2 GB".

@@ -5,19 +5,22 @@
 #include "runtime/reporting/outputs/summary.hpp"
 
 #include "actors/node/node_context.hpp"
+#include "models/tensor/target_model.hpp"
+#include "runtime/engine/planning/metric_probe.hpp"
 #include "runtime/os/cpu_kernels.hpp"
 #include "runtime/os/json_output.hpp"
+#include "runtime/os/memory_meter.hpp"
 #include "runtime/os/this_process.hpp"
 #include "runtime/os/version.hpp"
+#include "runtime/reporting/outputs/availability.hpp"
 #include "runtime/reporting/outputs/output_directory.hpp"
+#include "runtime/reporting/outputs/privacy_report.hpp"
+#include "runtime/reporting/outputs/throughput.hpp"
 
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
 #include <cmath>
-
-#include "runtime/reporting/outputs/privacy_report.hpp"
-#include "runtime/reporting/outputs/throughput.hpp"
 
 namespace caps {
 
@@ -147,9 +150,8 @@ json_object to_json(const std::map<node_id, node_metrics>& metrics) {
 
 } // namespace
 
-summary::summary(std::filesystem::path file, run_description run,
-                 memory_meter& memory)
-  : file_(std::move(file)), run_(std::move(run)), memory_(memory) {}
+summary::summary(std::filesystem::path file, const run_description& run)
+  : file_(std::move(file)), run_(run) {}
 
 void summary::notify(const run_event& event) {
   match(
@@ -164,7 +166,7 @@ void summary::notify(const run_event& event) {
     [&](const metrics_row& x) { add_row(x); },
     [&](const traffic_sent& x) { rows_.add(x); },
     [&](const evaluation_report& report) {
-      if (report.final && run_.result.includes(report.stamp.source))
+      if (report.final && plan_.result.includes(report.stamp.source))
         result_nodes_.insert(report.stamp.source);
     },
     [&](const node_loss& x) { lost_.push_back(x.report); },
@@ -182,36 +184,39 @@ void summary::add_row(const metrics_row& row) {
 
 void summary::finish(const run_end& end) {
   auto seconds = since_start_.seconds();
+  const auto& scenario = plan_.scenario;
+  auto unit = plan_.training.report_unit();
   auto metrics = rows_.final_values(end.excluded_nodes);
-  metrics.names.insert(run_.declared.begin(), run_.declared.end());
+  // These are listed even if the run has ended before measuring them.
+  metrics.names.merge(declared_metrics(plan_));
   auto traffic = rows_.total_traffic();
   auto nodes = json_object::array();
   for (const auto& [node, row] : rows_.last_rows())
-    nodes.push_back(to_json(row, metrics.names, run_.unit));
+    nodes.push_back(to_json(row, metrics.names, unit));
   // The file lists the keys in this order, beginning with outcome and setup.
   json_object out;
-  out["scenario"] = run_.scenario;
-  out["seed"] = run_.seed;
+  out["scenario"] = scenario.name;
+  out["seed"] = plan_.training.seed;
   out["status"] = run_status(end.code, end.degraded);
   out["warnings"] = end.warnings;
   out["exit_code"] = static_cast<int>(end.code);
   out["error"]
     = end.text.empty() ? json_object(nullptr) : json_object(end.text);
-  out["protocol"] = run_.protocol;
-  out["model"] = run_.facts.outline.model;
-  if (!run_.task_optimizer.empty())
-    out["task_optimizer"] = run_.task_optimizer;
-  if (!run_.task_outer_optimizer.empty())
-    out["task_outer_optimizer"] = run_.task_outer_optimizer;
-  out["parameters"] = run_.facts.parameters;
-  if (const auto& target = run_.target)
-    out["target"] = {{"name", target->name},
-                     {"parameters", target->parameters},
-                     {"dtype", target->dtype},
-                     {"tokens_per_step", target->tokens_per_step},
-                     {"timing_only", target->timing_only},
-                     {"note", target->note}};
-  out["clock"] = run_.clock;
+  out["protocol"] = scenario.protocol.name();
+  out["model"] = plan_.facts.outline.model;
+  if (const auto& own = plan_.optimizers.inner; own && !own->name.empty())
+    out["task_optimizer"] = own->name;
+  if (const auto& own = plan_.optimizers.outer; own && !own->name.empty())
+    out["task_outer_optimizer"] = own->name;
+  out["parameters"] = plan_.facts.parameters;
+  if (const auto& target = scenario.target; plan_.training.target != nullptr)
+    out["target"] = {{"name", target.name},
+                     {"parameters", plan_.training.target->layout.numel()},
+                     {"dtype", target.dtype},
+                     {"tokens_per_step", target.tokens_per_step},
+                     {"timing_only", target.timing_only},
+                     {"note", plan_.facts.outline.target_note}};
+  out["clock"] = scenario.clock;
   out["version"] = version_text();
   out["arithmetic"] = json_object::parse(current_cpu_kernels().json());
   out["threads"] = run_.threads;
@@ -221,37 +226,36 @@ void summary::finish(const run_end& end) {
   out["virtual_seconds"] = metrics.time;
   out["wall_seconds"] = seconds;
   out["startup_seconds"] = startup_seconds_;
-  if (run_.clock == "real")
+  if (scenario.clock == "real")
     out["evaluation_wait_seconds"] = to_seconds(evaluation_wait_);
   out["steps_per_second"]
     = seconds > 0 ? static_cast<double>(steps_ - steps_before_) / seconds : 0.0;
-  memory_.measure();
-  out["peak_memory_bytes"] = memory_.peak_bytes();
+  run_.memory.measure();
+  out["peak_memory_bytes"] = run_.memory.peak_bytes();
   out["bytes_sent"] = traffic.bytes;
   out["messages_sent"] = traffic.messages;
-  if (throughput_ != nullptr)
-    add_throughput(out, throughput_->conclude());
+  add_throughput(out, run_.rates.conclude());
   // The quality of the result, without the nodes that were lost or have left.
   metric_column distance{csv_columns::consensus_distance};
   out[distance.name()] = json_number(metrics.get(distance));
   for (auto node : end.excluded_nodes)
     result_nodes_.erase(node);
-  if (run_.facts.has_model)
+  if (plan_.facts.has_model)
     out["result"]
-      = {{"models", run_.result.name()},
+      = {{"models", plan_.result.name()},
          {"nodes", result_nodes_},
-         {"test_data", run_.result.test.own.empty() ? "common" : "own"}};
-  out["primary_metric"] = to_json(run_.selection.primary(metrics.names));
-  if (!run_.selection.directions.empty())
-    out[metric_directions_key] = run_.selection.directions;
-  for (const auto& [key, value] : metrics.fields(run_.selection))
+         {"test_data", plan_.result.test.own.empty() ? "common" : "own"}};
+  out["primary_metric"] = to_json(plan_.metrics.primary(metrics.names));
+  if (!plan_.metrics.directions.empty())
+    out[metric_directions_key] = plan_.metrics.directions;
+  for (const auto& [key, value] : metrics.fields(plan_.metrics))
     out[key] = json_number(value);
-  if (privacy_ != nullptr) {
-    out["privacy"] = privacy_->json();
+  if (run_.privacy != nullptr) {
+    out["privacy"] = run_.privacy->json();
     out["epsilon"] = json_object(out["privacy"]["epsilon"]);
   }
   if (stopping_)
-    out["stopping"] = to_json(*stopping_, run_.unit);
+    out["stopping"] = to_json(*stopping_, unit);
   // Details of the nodes, the membership and the recording.
   out["nodes"] = nodes;
   out["excluded_nodes"] = end.excluded_nodes;
@@ -260,14 +264,14 @@ void summary::finish(const run_end& end) {
     lost.push_back(to_json(
       loss, std::max(loss.stamp.step, latest_steps_[loss.stamp.source])));
   if (!views_.empty()) {
-    if (availability_ != nullptr)
-      out["attendance"] = to_json(availability_->conclude());
+    if (run_.attendance != nullptr)
+      out["attendance"] = to_json(run_.attendance->conclude());
     auto& views = out["views"] = json_object::array();
     for (const auto& view : views_)
       views.push_back(to_json(view));
   }
-  if (recording_ != nullptr)
-    add_recording(out, recording_->outcome());
+  if (run_.recording != nullptr)
+    add_recording(out, run_.recording->outcome());
   if (!metrics_.empty())
     out["protocol_metrics"] = to_json(metrics_);
   write(out);
@@ -289,8 +293,7 @@ void summary::write(const json_object& content) {
   // Warnings may quote file names and data that are not UTF-8.
   json_
     = content.dump(2, ' ', false, json_object::error_handler_t::replace) + "\n";
-  if (!file_.empty())
-    write_file(file_, json_);
+  write_file(file_, json_);
 }
 
 } // namespace caps

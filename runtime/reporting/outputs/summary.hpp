@@ -3,9 +3,7 @@
 #include "actors/observation/run_metrics.hpp"
 #include "actors/observation/run_observer.hpp"
 #include "runtime/os/json_output.hpp"
-#include "runtime/os/memory_meter.hpp"
 #include "runtime/recording/store/recorder.hpp"
-#include "runtime/reporting/outputs/availability.hpp"
 #include "runtime/reporting/outputs/run_description.hpp"
 #include "runtime/reporting/outputs/stopwatch.hpp"
 
@@ -18,33 +16,11 @@
 
 namespace caps {
 
-class privacy_report;
-class throughput;
-
 /// Collects a run's results and writes summary.json at the end. Also provides
 /// the output of `--json`.
 class summary final : public run_observer {
 public:
-  /// Writes no file if `file` is empty.
-  /// @param memory must outlive this observer
-  summary(std::filesystem::path file, run_description run,
-          memory_meter& memory);
-
-  /// Includes the recording's statistics. `source` must finish before this
-  /// observer and outlive it.
-  void attach(const recorder& source) { recording_ = &source; }
-
-  /// Includes availability statistics. `source` must receive events before this
-  /// observer and outlive it.
-  void attach(const availability& source) { availability_ = &source; }
-
-  /// Includes utilization and throughput. `source` must receive events before
-  /// this observer and outlive it.
-  void attach(const throughput& source) { throughput_ = &source; }
-
-  /// Includes the privacy guarantee. `source` must receive events before this
-  /// observer and outlive it.
-  void attach(const privacy_report& source) { privacy_ = &source; }
+  summary(std::filesystem::path file, const run_description& run);
 
   /// Updates the finished summary after the recording parts were merged.
   void set_merged_recording(const recording_outcome& outcome);
@@ -64,7 +40,7 @@ private:
 
   std::filesystem::path file_;
   run_description run_;
-  memory_meter& memory_;
+  const run_plan& plan_ = run_.plan;
   stopwatch since_start_;
   /// The steps that all nodes have taken so far, and before the run was
   /// resumed.
@@ -72,7 +48,7 @@ private:
   int64_t steps_before_ = 0;
   double startup_seconds_ = 0;
   std::chrono::nanoseconds evaluation_wait_{0};
-  run_metrics rows_ = run_.roles().metrics(run_.facts.has_model);
+  run_metrics rows_ = plan_.facts.outline.roles.metrics(plan_.facts.has_model);
   /// The latest step of each node.
   std::map<node_id, int64_t> latest_steps_;
   std::map<node_id, node_metrics> metrics_;
@@ -83,10 +59,6 @@ private:
   std::vector<view_row> views_;
   std::optional<stopping_report> stopping_;
   std::string json_;
-  const recorder* recording_ = nullptr;
-  const availability* availability_ = nullptr;
-  const throughput* throughput_ = nullptr;
-  const privacy_report* privacy_ = nullptr;
 };
 
 } // namespace caps
