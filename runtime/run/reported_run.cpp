@@ -85,21 +85,6 @@ std::vector<run_totals> time_longer_runs(const run_plan& plan,
   return result;
 }
 
-client_report_config describe_clients(const run_plan& plan) {
-  const auto& streams = plan.data.train->loading().stream_sizes;
-  return {.model = plan.model,
-          .device = plan.training.options.device(),
-          .data = plan.client_tests.data,
-          .test_samples = plan.client_tests.samples,
-          .shard_sizes = streams.empty() ? plan.training.shard_sizes : streams,
-          .client_ids = plan.data.clients.ids,
-          .server
-          = plan.result.are_personal ? std::nullopt : plan.result.server,
-          .batch_size = plan.scenario.evaluation_batch_size,
-          .top_k = plan.scenario.evaluation_top_k,
-          .selection = plan.metrics};
-}
-
 /// Returns the factor by which mixing alone shrinks the consensus distance
 /// between two rows of rounds.csv. Defined only if every edge mixes after every
 /// step.
@@ -681,7 +666,7 @@ exit_code run_and_report(const run_plan& plan, const run_settings& settings,
     .recording = recording};
   auto& outcome = all.add<summary>(out / "summary.json", description);
   auto clients = plan.scenario.evaluation_per_client
-                   ? &all.add<client_report>(describe_clients(plan))
+                   ? &all.add<client_report>(plan)
                    : nullptr;
   add_run_log(all, log, plan.scenario.report_unit());
   if (options.extra_observer != nullptr)

@@ -1,7 +1,7 @@
 // Shows how well the result of a run serves each client, which a mean would
 // hide. After the run, it evaluates the final model on each client's own test
 // samples, for clients.csv, summary.json and the console. All clients use the
-// model of `config_.server` if that is set, and otherwise their own.
+// server's model, unless there is none or the models are personal.
 
 #include "runtime/reporting/outputs/client_report.hpp"
 
@@ -11,6 +11,7 @@
 #include "messages/base/csv_text.hpp"
 #include "models/kernels/device/thread_stream.hpp"
 #include "models/training/task_evaluation.hpp"
+#include "runtime/engine/planning/plan.hpp"
 #include "runtime/reporting/outputs/csv_file.hpp"
 #include "runtime/reporting/outputs/metric_format.hpp"
 
@@ -25,14 +26,14 @@ namespace caps {
 
 namespace {
 
-metric_set evaluate_client(const client_report_config& config,
-                           const evaluation_report& model,
+metric_set evaluate_client(const run_plan& plan, const evaluation_report& model,
                            std::span<const int64_t> samples) {
-  auto weights = to_tensor(model.weights).to(config.device);
-  auto buffers = to_tensor(model.buffers).to(config.device);
-  task_evaluation work{*config.model, weights, buffers,
-                       *config.data,  samples, config.batch_size,
-                       config.top_k};
+  auto device = plan.training.options.device();
+  auto weights = to_tensor(model.weights).to(device);
+  auto buffers = to_tensor(model.buffers).to(device);
+  task_evaluation work(*plan.model, weights, buffers, *plan.client_tests.data,
+                       samples, plan.scenario.evaluation_batch_size,
+                       plan.scenario.evaluation_top_k);
   return to_metric_set(work.run_all());
 }
 
@@ -81,6 +82,12 @@ private:
 
 } // namespace
 
+client_report::client_report(const run_plan& plan)
+  : plan_(plan), shard_sizes_(plan.data.train->loading().stream_sizes) {
+  if (shard_sizes_.empty())
+    shard_sizes_ = plan.training.shard_sizes;
+}
+
 void client_report::notify(const run_event& event) {
   match(event, [&](const evaluation_report& report) {
     if (report.final)
@@ -89,23 +96,24 @@ void client_report::notify(const run_event& event) {
 }
 
 const evaluation_report* client_report::model_of(size_t client) const {
+  auto server = plan_.result.are_personal ? std::nullopt : plan_.result.server;
   // A client that appears only in the test data has no node, and so no model.
-  if (!config_.server && client >= config_.shard_sizes.size())
+  if (!server && client >= shard_sizes_.size())
     return nullptr;
-  auto i = models_.find(config_.server.value_or(static_cast<node_id>(client)));
+  auto i = models_.find(server.value_or(static_cast<node_id>(client)));
   return i != models_.end() ? &i->second : nullptr;
 }
 
 void client_report::evaluate(size_t threads) {
-  const auto& samples = config_.test_samples;
+  const auto& samples = plan_.client_tests.samples;
   results_.resize(samples.size());
   compute_pool pool{event_loop_pool_size(threads)};
   std::vector<compute_pool::ticket> tickets;
   for (size_t i = 0; i < samples.size(); ++i)
     if (auto model = model_of(i); model != nullptr && !samples[i].empty())
-      tickets.push_back(pool.submit(
-        on_thread_stream(config_.device, [this, &samples, model, i] {
-          results_[i] = evaluate_client(config_, *model, samples[i]);
+      tickets.push_back(pool.submit(on_thread_stream(
+        plan_.training.options.device(), [this, &samples, model, i] {
+          results_[i] = evaluate_client(plan_, *model, samples[i]);
         })));
   for (const auto& ticket : tickets)
     pool.wait(ticket);
@@ -123,16 +131,16 @@ std::string client_report::csv() const {
   std::string result = "client,node,train_samples,test_samples";
   for (const auto& name : metrics)
     result += "," + csv_text("test_" + name);
-  const auto& ids = config_.client_ids;
-  const auto& sizes = config_.shard_sizes;
+  const auto& ids = plan_.data.clients.ids;
   for (size_t i = 0; i < results_.size(); ++i) {
-    auto trains = i < sizes.size();
-    auto is_unknown = trains && sizes[i] == 0; // a stream without a length
+    auto trains = i < shard_sizes_.size();
+    // A stream without a length has size 0.
+    auto is_unknown = trains && shard_sizes_[i] == 0;
     result += fmt::format(
       "\n{},{},{},{}", ids.empty() ? std::to_string(i) : csv_text(ids[i]),
       trains ? std::to_string(i) : "",
-      is_unknown ? "" : std::to_string(trains ? sizes[i] : 0),
-      config_.test_samples[i].size());
+      is_unknown ? "" : std::to_string(trains ? shard_sizes_[i] : 0),
+      plan_.client_tests.samples[i].size());
     for (const auto& name : metrics)
       result += "," + csv_field(results_[i].get(name));
   }
@@ -144,8 +152,7 @@ json_object client_report::json() const {
   json_object result{{"count", results_.size()},
                      {"evaluated", std::ssize(results_) - skipped}};
   for (const auto& name : names()) {
-    client_distribution distribution{results_,
-                                     config_.selection.objective(name)};
+    client_distribution distribution{results_, plan_.metrics.objective(name)};
     auto& own = result["test_" + name];
     own["mean"] = distribution.mean();
     own["worst"] = distribution.worst();
@@ -157,7 +164,7 @@ json_object client_report::json() const {
 
 std::string client_report::text() const {
   auto metrics = names();
-  auto primary = config_.selection.primary(metrics);
+  auto primary = plan_.metrics.primary(metrics);
   if (!metrics.contains(primary.name))
     return {};
   client_distribution distribution{results_, primary};
