@@ -125,18 +125,6 @@ std::vector<std::string> released_warnings(const run_plan& plan,
   return result;
 }
 
-/// Returns the names of the weight files that the run may write. Workers and
-/// clients have one only for a personal model.
-std::vector<std::string> weight_file_names(const run_plan& plan) {
-  if (plan.result.is_joined())
-    return {weights_file_name(no_node)};
-  std::vector<std::string> result;
-  for (const auto& node : plan.nodes)
-    if (node.role != node_role::worker || node.duties.reports_own_model)
-      result.push_back(weights_file_name(node.id));
-  return result;
-}
-
 /// Decides when to commit, that is, to delete the backup of the directory's
 /// earlier results. A new run deletes it once the nodes have started. A resumed
 /// run waits until it has caught up with the earlier results, so that stopping
@@ -447,40 +435,18 @@ const availability* add_csv_writers(const run_plan& plan,
   return availability_stats;
 }
 
-/// Returns the nodes that always have final weights. Workers and clients have
-/// them only if they have trained a personal model.
-std::vector<node_id> nodes_with_weights(const run_plan& plan) {
-  if (plan.result.server)
-    return {*plan.result.server};
-  if (plan.result.is_joined())
-    return {no_node};
-  std::vector<node_id> result;
-  for (const auto& planned : plan.nodes)
-    if (planned.duties.reports_model && planned.attacks.empty())
-      result.push_back(planned.id);
-  return result;
-}
-
 /// Adds the writers of the final weights and of the checkpoints.
 void add_weight_writers(const run_plan& plan, const report_options& options,
                         const output_directory& results, status_tracker& all) {
   const auto& out = options.out;
   auto run_metadata = data_metadata(plan);
   run_metadata["scenario"] = plan.scenario.name;
-  if (plan.facts.has_weights) {
-    const auto& files = all.add<weight_files>(weight_files::options{
-      out, plan.model, run_metadata, nodes_with_weights(plan)});
-    all.watch(files);
-  }
-  if (checkpoint_options checkpointing{
-        intervals_of(plan).checkpoint, plan.scenario.checkpoint_keep,
-        plan.scenario.checkpoint_best, weight_file_names(plan), plan.metrics,
-        plan.scenario.report_unit(),
-        plan.facts.rounds ? plan.result.server : std::nullopt,
-        /*is_fork=*/!options.caught_up};
-      checkpointing.wanted())
-    all.add<checkpoint_files>(out, previous_results_directory(results, options),
-                              checkpointing, plan.model, run_metadata);
+  if (plan.facts.has_weights)
+    all.watch(all.add<weight_files>(plan, out, run_metadata));
+  if (intervals_of(plan).checkpoint > 0 || plan.scenario.checkpoint_best)
+    all.add<checkpoint_files>(plan, out,
+                              previous_results_directory(results, options),
+                              /*is_fork=*/!options.caught_up, run_metadata);
 }
 
 /// Returns the step or round from which `resume` continues an interrupted run;

@@ -9,6 +9,7 @@
 #include "messages/base/options.hpp"
 #include "messages/base/safe_paths.hpp"
 #include "models/io/safetensors.hpp"
+#include "runtime/engine/planning/intervals.hpp"
 #include "runtime/reporting/outputs/output_directory.hpp"
 
 #include <fmt/format.h>
@@ -52,13 +53,12 @@ std::vector<fs::path> files_in(const fs::directory_entry& folder) {
   return result;
 }
 
-std::map<std::string, std::string> metadata_of(const fs::path& file) {
+file_metadata metadata_of(const fs::path& file) {
   return read_safetensors_header(file, checksums::verified_if_present).metadata;
 }
 
 /// Returns -1 if the key is missing.
-int64_t number_in(const std::map<std::string, std::string>& entries,
-                  const char* key) {
+int64_t number_in(const file_metadata& entries, const char* key) {
   auto i = entries.find(key);
   return i == entries.end() ? -1 : std::strtoll(i->second.c_str(), nullptr, 10);
 }
@@ -69,9 +69,18 @@ std::string weights_file_name(node_id node) {
   return (node == no_node ? "model" : std::to_string(node)) + file_ending;
 }
 
+std::vector<std::string> weight_file_names(const run_plan& plan) {
+  if (plan.result.is_joined())
+    return {weights_file_name(no_node)};
+  std::vector<std::string> result;
+  for (const auto& node : plan.nodes)
+    if (node.role != node_role::worker || node.duties.reports_own_model)
+      result.push_back(weights_file_name(node.id));
+  return result;
+}
+
 void write_weights(const std::filesystem::path& folder, const task& model,
-                   const evaluation_report& report,
-                   std::map<std::string, std::string> more,
+                   const evaluation_report& report, file_metadata more,
                    fsync_mode sync_mode) {
   auto contents = model.state_dict(to_tensor(report.weights).cpu(),
                                    to_tensor(report.buffers).cpu());
@@ -85,12 +94,11 @@ void write_weights(const std::filesystem::path& folder, const task& model,
                     sync_mode);
 }
 
-checkpoint_files::checkpoint_files(
-  const fs::path& results, fs::path earlier, const checkpoint_options& options,
-  std::shared_ptr<const task> model,
-  std::map<std::string, std::string> run_metadata)
-  : folder_(results / folder_name), earlier_(std::move(earlier)),
-    options_(options), model_(std::move(model)),
+checkpoint_files::checkpoint_files(const run_plan& plan,
+                                   const fs::path& results, fs::path earlier,
+                                   bool is_fork, file_metadata run_metadata)
+  : plan_(plan), folder_(results / folder_name), earlier_(std::move(earlier)),
+    is_fork_(is_fork), every_(intervals_of(plan).checkpoint),
     run_metadata_(std::move(run_metadata)) {
   if (!earlier_.empty())
     earlier_ /= folder_name;
@@ -124,7 +132,7 @@ void checkpoint_files::copy_earlier() {
       auto name = folder.path().filename();
       // A later best model has replaced the best one before the resume point.
       // Unless this is a fork, it is still a model of this run.
-      auto keeps_all = name == best_name && !options_.is_fork;
+      auto keeps_all = name == best_name && !is_fork_;
       for (const auto& file : files_in(folder)) {
         if (!keeps_all && !precedes_resume(metadata_of(file)))
           continue;
@@ -137,7 +145,7 @@ void checkpoint_files::copy_earlier() {
   scan_existing();
 }
 
-bool checkpoint_files::precedes_resume(const metadata& saved) const {
+bool checkpoint_files::precedes_resume(const file_metadata& saved) const {
   auto node = static_cast<node_id>(number_in(saved, "node"));
   auto found = steps_.find(node);
   // A node's final checkpoint is kept only if the node had finished at the
@@ -150,9 +158,11 @@ bool checkpoint_files::precedes_resume(const metadata& saved) const {
 }
 
 bool checkpoint_files::follows_resume(const fs::path& folder) const {
-  if (!options_.server || !position_in(folder.filename()))
+  // Only the server's steps tell, because a client may be idle for long.
+  auto server = plan_.facts.rounds ? plan_.result.server : std::nullopt;
+  if (!server || !position_in(folder.filename()))
     return false;
-  auto file = folder / weights_file_name(*options_.server);
+  auto file = folder / weights_file_name(*server);
   return !fs::exists(file) || !precedes_resume(metadata_of(file));
 }
 
@@ -173,21 +183,21 @@ void checkpoint_files::scan_existing() {
 }
 
 std::string checkpoint_files::name_of(int64_t position) const {
-  return options_.unit == progress_unit::epoch
+  return unit_ == progress_unit::epoch
            ? fmt::format("epoch-{:05}", position)
-           : fmt::format("{}-{:06}", unit_name(options_.unit), position);
+           : fmt::format("{}-{:06}", unit_name(unit_), position);
 }
 
 bool checkpoint_files::is_due(int64_t position) const {
   // On the real clock, evaluations at fixed times are skipped while the
   // evaluator is behind, so compare with the last saved position. That position
   // stays due for the nodes that report it later.
-  if (options_.unit == progress_unit::interval && options_.every > 0) {
+  if (unit_ == progress_unit::interval && every_ > 0) {
     auto last = saved_positions_.empty() ? 0 : *saved_positions_.rbegin();
-    if (position == last || position / options_.every > last / options_.every)
+    if (position == last || position / every_ > last / every_)
       return true;
   }
-  return options_.every > 0 && position % options_.every == 0;
+  return every_ > 0 && position % every_ == 0;
 }
 
 void checkpoint_files::save(const evaluation_report& report,
@@ -202,9 +212,9 @@ void checkpoint_files::save(const evaluation_report& report,
   }
   // Replace the node's best checkpoint if its score has improved.
   const auto& held_out = row.validation.empty() ? row.test : row.validation;
-  auto objective = options_.selection.primary(held_out.names());
+  auto objective = plan_.metrics.primary(held_out.names());
   auto value = held_out.get(objective.name);
-  if (!options_.best || !value)
+  if (!plan_.scenario.checkpoint_best || !value)
     return;
   auto score = objective.score(*value);
   auto [best, first] = best_.try_emplace(report.stamp.source, score);
@@ -219,7 +229,7 @@ void checkpoint_files::write_manifest() const {
   std::vector<std::string> names;
   for (auto position : saved_positions_)
     names.push_back(name_of(position));
-  if (options_.best)
+  if (plan_.scenario.checkpoint_best)
     names.emplace_back(best_name);
   write_results_manifest(folder_, names);
 }
@@ -231,23 +241,24 @@ void checkpoint_files::create_folder(const fs::path& folder) const {
   ensure_directory(folder_);
   write_manifest();
   ensure_directory(folder);
-  write_results_manifest(folder, options_.files);
+  write_results_manifest(folder, weight_file_names(plan_));
 }
 
 void checkpoint_files::write(const fs::path& folder,
                              const evaluation_report& report,
-                             metadata more) const {
+                             file_metadata more) const {
   create_folder(folder);
   if (report.final)
     more[last_key] = "yes";
   more.insert(run_metadata_.begin(), run_metadata_.end());
-  if (options_.unit == progress_unit::epoch)
+  if (unit_ == progress_unit::epoch)
     more["epoch"] = std::to_string(report.position);
-  write_weights(folder, *model_, report, std::move(more));
+  write_weights(folder, *plan_.model, report, std::move(more));
 }
 
 void checkpoint_files::drop_old() {
-  while (options_.keep > 0 && std::ssize(saved_positions_) > options_.keep) {
+  auto keep = plan_.scenario.checkpoint_keep; // 0 keeps all
+  while (keep > 0 && std::ssize(saved_positions_) > keep) {
     std::error_code ignored; // leftovers are harmless
     fs::remove_all(
       pinned_directory{folder_} / name_of(*saved_positions_.begin()), ignored);

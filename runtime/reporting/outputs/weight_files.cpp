@@ -11,6 +11,28 @@
 
 namespace caps {
 
+namespace {
+
+/// Returns the nodes that always have final weights. Workers and clients have
+/// them only if they have trained a personal model.
+std::vector<node_id> nodes_with_weights(const run_plan& plan) {
+  if (plan.result.server)
+    return {*plan.result.server};
+  if (plan.result.is_joined())
+    return {no_node};
+  std::vector<node_id> result;
+  for (const auto& planned : plan.nodes)
+    if (planned.duties.reports_model && planned.attacks.empty())
+      result.push_back(planned.id);
+  return result;
+}
+
+} // namespace
+
+weight_files::weight_files(const run_plan& plan, std::filesystem::path folder,
+                           file_metadata metadata)
+  : plan_(plan), folder_(std::move(folder)), metadata_(std::move(metadata)) {}
+
 void weight_files::notify(const run_event& event) {
   match(
     event, [&](const run_started&) { has_started_ = true; },
@@ -37,8 +59,7 @@ void weight_files::notify(const run_event& event) {
 void weight_files::write(const evaluation_report& report) {
   if (!has_file(report.stamp.source))
     return;
-  write_weights(options_.folder, *options_.model, report, options_.metadata,
-                fsync_mode::later);
+  write_weights(folder_, *plan_.model, report, metadata_, fsync_mode::later);
   written_.insert(report.stamp.source);
   earlier_.erase(report.stamp.source);
 }
@@ -56,12 +77,12 @@ void weight_files::keep(const evaluation_report& report) {
 void weight_files::finish(exit_code outcome) {
   if (has_stopped_early_) // the deciding evaluation lacked these
     for (auto node : unscored_)
-      remove(pinned_directory{options_.folder} / weights_file_name(node));
+      remove(pinned_directory{folder_} / weights_file_name(node));
   if (outcome != exit_code::success)
     for (const auto& [node, report] : earlier_)
-      write_weights(options_.folder, *options_.model, report, options_.metadata,
+      write_weights(folder_, *plan_.model, report, metadata_,
                     fsync_mode::later);
-  sync_file_system(options_.folder);
+  sync_file_system(folder_);
 }
 
 std::vector<std::string> weight_files::warnings(exit_code outcome) const {
@@ -70,7 +91,7 @@ std::vector<std::string> weight_files::warnings(exit_code outcome) const {
   if (outcome == exit_code::success || !has_started_)
     return result;
   size_t missing = 0;
-  for (auto node : options_.nodes) {
+  for (auto node : nodes_with_weights(plan_)) {
     if (written_.contains(node) || ++missing > listed_max)
       continue;
     auto kept = earlier_.find(node);

@@ -1,11 +1,10 @@
 #pragma once
 
 #include "actors/observation/run_observer.hpp"
-#include "models/training/task.hpp"
+#include "runtime/engine/planning/data_metadata.hpp"
 
 #include <filesystem>
 #include <map>
-#include <memory>
 #include <set>
 #include <string>
 #include <vector>
@@ -18,16 +17,10 @@ namespace caps {
 /// it writes only the joined model.
 class weight_files final : public run_observer {
 public:
-  struct options {
-    std::filesystem::path folder;
-    std::shared_ptr<const task> model;
-    /// Saved in every file.
-    std::map<std::string, std::string> metadata;
-    /// The nodes whose models are the result of the run.
-    std::vector<node_id> nodes;
-  };
-
-  explicit weight_files(options settings) : options_(std::move(settings)) {}
+  /// @param plan must outlive this object
+  /// @param metadata saved in every file
+  weight_files(const run_plan& plan, std::filesystem::path folder,
+               file_metadata metadata);
 
   void notify(const run_event& event) override;
 
@@ -37,13 +30,15 @@ public:
 
 private:
   bool has_file(node_id node) const {
-    return node == no_node || options_.model->describe().parts.empty();
+    return node == no_node || plan_.model->describe().parts.empty();
   }
   void write(const evaluation_report& report);
   void keep(const evaluation_report& report);
   void finish(exit_code outcome);
 
-  options options_;
+  const run_plan& plan_;
+  std::filesystem::path folder_;
+  file_metadata metadata_;
   bool has_started_ = false;
   /// The nodes whose final model is written.
   std::set<node_id> written_;
