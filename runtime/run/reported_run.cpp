@@ -248,8 +248,6 @@ previous_results_directory(const output_directory& results,
 /// Warns if the run ends before the first change in its availability trace.
 /// Later changes may be missed, because a trace is usually longer than the run.
 void watch_availability(const run_plan& plan, status_tracker& status) {
-  if (plan.training.availability)
-    status.expect_pauses();
   if (auto first_change = summarize_trace(plan).first_change)
     status.warn_unless_reached(
       to_seconds(*first_change),
@@ -394,15 +392,6 @@ void log_plan_warnings(const run_plan& plan, const report_options& options,
     log.warn("{}", text);
     status.warn(text);
   }
-}
-
-/// Enables the warnings that depend on how the run goes.
-void watch_run(const run_plan& plan, status_tracker& status) {
-  status.expect_faults(faults_of(plan));
-  watch_faults(plan, status);
-  if (plan.facts.has_model && plan.training.times.has_duration())
-    status.expect_step(plan.result.are_personal ? std::nullopt
-                                                : plan.result.server);
 }
 
 /// Returns the column `wall_time` of an earlier metrics.csv.
@@ -591,7 +580,7 @@ exit_code run_and_report(const run_plan& plan, const run_settings& settings,
 
   // `all` forwards each event to the observers, and derives the run's status.
   memory_meter memory;
-  status_tracker all{plan.training};
+  status_tracker all{plan};
   log_plan_warnings(plan, options, *log, all);
   if (auto text = describe_omitted_snapshots(plan))
     log->info("{}", *text);
@@ -603,7 +592,8 @@ exit_code run_and_report(const run_plan& plan, const run_settings& settings,
     all.warn(privacy->warning());
   all.add<directory_check>();
   all.add<source_writer>(results, *plan.scenario.sources);
-  watch_run(plan, all);
+  all.expect_faults(faults_of(plan));
+  watch_faults(plan, all);
 
   // Add one observer per output. They receive each event in this order.
   auto& committer = all.add<output_committer>(results, options);

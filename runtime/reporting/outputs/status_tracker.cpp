@@ -125,18 +125,22 @@ std::optional<std::string> status_tracker::progress_warning() const {
       stop_reason_ == "epsilon"
         ? "raise privacy.max_epsilon or the noise, or use fewer local steps"
         : "check the " + stop_reason_ + " that stopped it");
-  if (!has_duration_ || !stop_reason_.empty())
+  if (!plan_.facts.has_model || !training_.times.has_duration()
+      || !stop_reason_.empty())
     return std::nullopt;
+  // If clients go offline, a long time without a round is no sign of a
+  // deadlock.
+  auto expects_pauses = static_cast<bool>(training_.availability);
   if (is_untrained || !stepped_at_)
     return fmt::format(
       "the run ended before its first step or round was complete, so the "
       "result is untrained; increase training.duration{}",
-      expects_pauses_ ? ", or check that clients stay online for a whole round"
-                      : "");
+      expects_pauses ? ", or check that clients stay online for a whole round"
+                     : "");
   auto is_hit = [&](const auto& entry) {
     return faults_.has_hit(entry.first, bounded_duration(time_));
   };
-  if (*stepped_at_ < time_ / 2 && !expects_pauses_ && lost_.empty()
+  if (*stepped_at_ < time_ / 2 && !expects_pauses && lost_.empty()
       && std::ranges::none_of(is_evaluated_, is_hit))
     return fmt::format(
       "no step or round was completed after {:.4g} s of {:.4g} s; the nodes "
@@ -251,7 +255,9 @@ void status_tracker::inspect(const run_event& event) {
       time_ = std::max(time_, row.time);
       is_evaluated_[row.node] = row.is_scored();
       check_row(row);
-      if (has_duration_ && row.node == result_server_.value_or(row.node)
+      // If a server holds the result, only its steps count.
+      if ((plan_.result.are_personal
+           || row.node == plan_.result.server.value_or(row.node))
           && row.step > std::exchange(steps_[row.node], row.step))
         stepped_at_ = std::max(row.time, stepped_at_.value_or(0));
     },

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "actors/membership/planned_faults.hpp"
+#include "runtime/engine/planning/plan.hpp"
 #include "runtime/reporting/outputs/observers.hpp"
 
 #include <cstddef>
@@ -14,7 +15,6 @@
 namespace caps {
 
 class weight_files;
-struct training_config;
 
 /// Decides whether a run is "ok", "degraded" or "diverged", and collects its
 /// warnings. The tracker inspects each event while forwarding it to the run's
@@ -24,9 +24,8 @@ struct training_config;
 /// tracker's state.
 class status_tracker final : public observers {
 public:
-  /// @param training must outlive this object
-  explicit status_tracker(const training_config& training)
-    : training_(training) {}
+  /// @param plan must outlive this object
+  explicit status_tracker(const run_plan& plan) : plan_(plan) {}
 
   /// Adds a one-line warning.
   void warn(std::string text);
@@ -38,18 +37,6 @@ public:
   /// Declares the faults of the scenario. The losses and timeouts that they
   /// explain are only logged.
   void expect_faults(planned_faults faults) { faults_ = std::move(faults); }
-
-  /// For a run with `training.duration`: warns if the result is untrained, or
-  /// no step was completed in the second half of the run.
-  /// @param server if set, the node that holds the result; only its steps count
-  void expect_step(std::optional<node_id> server) {
-    has_duration_ = true;
-    result_server_ = server;
-  }
-
-  /// Declares that clients go offline, so that a long time without a round is
-  /// no sign of a deadlock.
-  void expect_pauses() noexcept { expects_pauses_ = true; }
 
   /// Adds the warnings of `files`, which must be one of these observers.
   void watch(const weight_files& files) { weight_files_ = &files; }
@@ -75,12 +62,14 @@ private:
   std::optional<std::string> loss_warning() const;
   /// Warns if a result model lacks the training that another node has done.
   std::optional<std::string> parts_warning() const;
-  /// Warns of a successful run that has trained little or not at all.
+  /// Warns of a successful run that has trained little or not at all. With
+  /// `training.duration`, that includes one without a step in its second half.
   std::optional<std::string> progress_warning() const;
   std::vector<node_id> excluded_nodes() const;
   std::string deadlock_advice() const;
 
-  const training_config& training_;
+  const run_plan& plan_;
+  const training_config& training_ = plan_.training;
   /// Describes the first non-finite evaluation loss; empty if there was none.
   std::string divergence_;
   /// The first and the latest test loss of each node. Those of different nodes
@@ -94,15 +83,11 @@ private:
   double time_ = 0;
   std::multimap<double, std::string> timed_warnings_;
   planned_faults faults_;
-  /// Whether the run is limited by `training.duration`. See `expect_step`.
-  bool has_duration_ = false;
-  bool expects_pauses_ = false;
   std::map<node_id, int64_t> steps_;
   /// The time of the last row that had a new step, in seconds.
   std::optional<double> stepped_at_;
   /// The latest step of any final model, which omits an unfinished round.
   std::optional<uint64_t> model_step_;
-  std::optional<node_id> result_server_;
   /// Empty unless the run has stopped early.
   std::string stop_reason_;
   const weight_files* weight_files_ = nullptr;
