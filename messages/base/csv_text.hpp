@@ -1,5 +1,8 @@
 #pragma once
 
+#include "messages/base/options.hpp"
+
+#include <optional>
 #include <string>
 
 namespace caps {
@@ -15,6 +18,11 @@ inline std::string csv_text(const std::string& text) {
       result += c;
   }
   return result + '"';
+}
+
+/// Formats a number; `nullopt` gives an empty field.
+inline std::string csv_field(const std::optional<double>& value) {
+  return value ? to_text(*value) : std::string{};
 }
 
 } // namespace caps

@@ -7,7 +7,6 @@ caps_sources(reporting GROUP outputs
   outputs/checkpoint_files.cpp
   outputs/client_report.cpp
   outputs/console.cpp
-  outputs/csv_file.cpp
   outputs/csv_outputs.cpp
   outputs/metric_format.cpp
   outputs/metrics_csv.cpp

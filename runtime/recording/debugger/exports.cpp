@@ -5,7 +5,6 @@
 
 #include "messages/base/atomic_file.hpp"
 #include "messages/base/csv_text.hpp"
-#include "messages/base/options.hpp"
 #include "runtime/os/json_output.hpp"
 #include "runtime/recording/debugger/event_query.hpp"
 #include "runtime/recording/debugger/recorded_event.hpp"
@@ -210,10 +209,10 @@ int64_t export_metrics(recording_file& recording,
   };
   int64_t count = 0;
   for (metric_reader metrics{recording}; auto metric = metrics.next(); ++count)
-    out.write(fmt::format(
-      "{},{},{},{},{},{},{}\n", metric->sequence, metric->time, metric->node,
-      integer(metric->position), integer(metric->step), csv_text(metric->name),
-      metric->value ? to_text(*metric->value) : std::string{}));
+    out.write(fmt::format("{},{},{},{},{},{},{}\n", metric->sequence,
+                          metric->time, metric->node, integer(metric->position),
+                          integer(metric->step), csv_text(metric->name),
+                          csv_field(metric->value)));
   out.commit();
   return count;
 }

@@ -5,10 +5,10 @@
 
 #include "runtime/reporting/landscape/grid_file.hpp"
 
+#include "messages/base/csv_text.hpp"
 #include "messages/base/errors.hpp"
 #include "messages/base/files.hpp"
 #include "messages/base/options.hpp"
-#include "runtime/reporting/outputs/csv_file.hpp"
 #include "runtime/reporting/outputs/output_directory.hpp"
 #include "runtime/reporting/report/csv_reader.hpp"
 

@@ -12,7 +12,6 @@
 #include "models/kernels/device/thread_stream.hpp"
 #include "models/training/task_evaluation.hpp"
 #include "runtime/engine/planning/plan.hpp"
-#include "runtime/reporting/outputs/csv_file.hpp"
 #include "runtime/reporting/outputs/metric_format.hpp"
 
 #include <fmt/format.h>

@@ -9,7 +9,7 @@
 #include "actors/observation/link_table.hpp"
 #include "messages/base/csv_text.hpp"
 #include "messages/base/options.hpp"
-#include "runtime/reporting/outputs/csv_file.hpp"
+#include "runtime/reporting/outputs/append_only_file.hpp"
 
 #include <boost/algorithm/string/replace.hpp>
 #include <fmt/format.h>
@@ -20,11 +20,22 @@
 
 namespace caps {
 
+namespace {
+
+std::shared_ptr<append_only_file> create_csv(const std::filesystem::path& file,
+                                             const std::string& columns) {
+  auto result = std::make_shared<append_only_file>(file);
+  result->append(columns + '\n');
+  return result;
+}
+
+} // namespace
+
 /// The columns from `waiting` on describe the real transport. They are empty
 /// unless the edge joins two processes.
 void add_edges_csv(observers& all, const std::filesystem::path& file,
                    progress_unit unit) {
-  auto out = std::make_shared<csv_file>(
+  auto out = create_csv(
     file, fmt::format("{},from,to,distance,bytes_sent,messages_sent,missed,"
                       "waiting,retransmissions,latency_median,latency_p99",
                       position_key(unit)));
@@ -46,9 +57,9 @@ void add_edges_csv(observers& all, const std::filesystem::path& file,
 /// The contraction is the ratio of two successive consensus distances.
 void add_rounds_csv(observers& all, const std::filesystem::path& file,
                     std::optional<double> predicted) {
-  auto out = std::make_shared<csv_file>(
-    file, "step,virtual_time,consensus_distance,contraction,"
-          "predicted_contraction");
+  auto out
+    = create_csv(file, "step,virtual_time,consensus_distance,contraction,"
+                       "predicted_contraction");
   double last = 0;
   all.subscribe([out, predicted, last](const round_row& row) mutable {
     auto contraction
@@ -61,7 +72,7 @@ void add_rounds_csv(observers& all, const std::filesystem::path& file,
 }
 
 void add_views_csv(observers& all, const std::filesystem::path& file) {
-  auto out = std::make_shared<csv_file>(
+  auto out = create_csv(
     file, "view,virtual_time,happened,noticed,from_step,members,living,cause");
   all.subscribe([out](const view_row& view) {
     out->append(fmt::format(
@@ -75,12 +86,12 @@ void add_views_csv(observers& all, const std::filesystem::path& file) {
 
 void add_protocol_csv(observers& all, const std::filesystem::path& file,
                       progress_unit unit) {
-  std::shared_ptr<csv_file> out;
+  std::shared_ptr<append_only_file> out;
   all.subscribe([file, unit, out](const node_metrics& metrics) mutable {
     if (!out)
-      out = std::make_shared<csv_file>(
-        file, fmt::format("node,{},step,virtual_time,name,of,at,value",
-                          position_key(unit)));
+      out = create_csv(file,
+                       fmt::format("node,{},step,virtual_time,name,of,at,value",
+                                   position_key(unit)));
     auto time = static_cast<double>(metrics.time) / 1e9;
     std::string lines;
     for (const auto& metric : metrics.values)

@@ -5,6 +5,8 @@
 #include "runtime/reporting/outputs/metrics_csv.hpp"
 
 #include "actors/observation/metric_columns.hpp"
+#include "messages/base/csv_text.hpp"
+#include "messages/base/files.hpp"
 #include "messages/base/options.hpp"
 
 #include <fmt/format.h>
@@ -31,9 +33,10 @@ std::vector<std::string> initial_header(const metric_names& declared,
 metrics_csv::metrics_csv(const std::filesystem::path& file,
                          const metric_names& declared, progress_unit unit,
                          listener on_row)
-  : unit_(unit), columns_(initial_header(declared, unit)),
-    out_(file, fmt::format("{}", fmt::join(columns_, ","))),
-    on_row_(std::move(on_row)) {}
+  : unit_(unit), columns_(initial_header(declared, unit)), out_(file),
+    on_row_(std::move(on_row)) {
+  out_.append(fmt::format("{}\n", fmt::join(columns_, ",")));
+}
 
 void metrics_csv::notify(const run_event& event) {
   match(
@@ -66,10 +69,8 @@ void metrics_csv::append(const metrics_row& row) {
     if (!std::ranges::contains(columns_, name))
       missing.push_back(name);
   }
-  if (!missing.empty()) {
-    out_.add_columns(missing);
-    columns_.insert(columns_.end(), missing.begin(), missing.end());
-  }
+  if (!missing.empty())
+    add_columns(missing);
   std::string line;
   for (const auto& name : columns_)
     line += fields[name] + ',';
@@ -77,6 +78,24 @@ void metrics_csv::append(const metrics_row& row) {
   out_.append(line);
   if (on_row_)
     on_row_(fields);
+}
+
+void metrics_csv::add_columns(const std::vector<std::string>& names) {
+  std::string suffix, text;
+  for (const auto& name : names)
+    suffix += ',' + csv_text(name);
+  // Append the names to the header, and empty fields to every other line. A
+  // newline within quotes does not end a line.
+  auto in_quotes = false;
+  for (auto character : text_of_file(out_.path())) {
+    if (character == '"')
+      in_quotes = !in_quotes;
+    else if (character == '\n' && !in_quotes)
+      text += std::exchange(suffix, std::string(names.size(), ','));
+    text += character;
+  }
+  out_.replace(text);
+  columns_.insert(columns_.end(), names.begin(), names.end());
 }
 
 } // namespace caps

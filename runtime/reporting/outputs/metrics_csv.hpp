@@ -1,7 +1,7 @@
 #pragma once
 
 #include "actors/observation/run_observer.hpp"
-#include "runtime/reporting/outputs/csv_file.hpp"
+#include "runtime/reporting/outputs/append_only_file.hpp"
 #include "runtime/reporting/outputs/stopwatch.hpp"
 
 #include <deque>
@@ -39,10 +39,12 @@ public:
 
 private:
   void append(const metrics_row& row);
+  /// Atomically rewrites the file with more columns, empty in existing rows.
+  void add_columns(const std::vector<std::string>& names);
 
   progress_unit unit_;
   std::vector<std::string> columns_;
-  csv_file out_;
+  append_only_file out_;
   std::deque<double> earlier_wall_times_;
   /// The value of `wall_time` at which `stopwatch_` started.
   double wall_time_offset_ = 0;
