@@ -16,20 +16,13 @@
 #include "runtime/reporting/landscape/landscape.hpp"
 #include "runtime/reporting/outputs/console.hpp"
 #include "runtime/reporting/outputs/output_directory.hpp"
-#include "runtime/reporting/outputs/stopwatch.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include <algorithm>
 #include <array>
 #include <cmath>
-#include <cstdio>
-#include <limits>
 #include <ranges>
-#include <utility>
-
-#include <unistd.h>
 
 namespace caps {
 
@@ -85,46 +78,6 @@ trajectory_choice parse_trajectory_choice(const std::string& text) {
   return {false, node};
 }
 
-/// Shows progress continuously on a terminal; otherwise logs a line at growing
-/// intervals, starting after ten seconds.
-class row_progress {
-public:
-  explicit row_progress(bool shown)
-    : visible_(shown), terminal_(isatty(STDERR_FILENO) != 0),
-      due_(terminal_ ? 0.2 : 10) {}
-
-  ~row_progress() {
-    if (visible_ && terminal_)
-      std::fputs("\r\x1b[K", stderr);
-  }
-
-  row_progress(const row_progress&) = delete;
-  row_progress& operator=(const row_progress&) = delete;
-
-  void show(int64_t rows, int64_t total) {
-    auto now = time_.seconds();
-    if (first_ < 0)
-      first_ = rows - 1;
-    if (!visible_ || now < due_)
-      return;
-    due_ = terminal_ ? now + 0.2 : 2 * now;
-    auto left = now * static_cast<double>(total - rows)
-                / static_cast<double>(rows - first_);
-    auto text
-      = fmt::format("{} of {} rows, {} left", rows, total, human_seconds(left));
-    std::fputs((terminal_ ? "\r\x1b[K" + text : text + "\n").c_str(), stderr);
-  }
-
-private:
-  bool visible_;
-  bool terminal_;
-  stopwatch time_;
-  double due_;
-  /// The rows that an earlier invocation completed, which must not count toward
-  /// the speed in the time estimate. -1 until the first call of `show`.
-  int64_t first_ = -1;
-};
-
 /// Writes the trajectories, has the Python package draw the figures, and
 /// returns the names of all output files.
 std::vector<std::string> write_results(const landscape_inputs& inputs,
@@ -161,67 +114,49 @@ std::string axis_text(const landscape_plan& plan, size_t axis) {
            : fmt::format("{} random direction", number);
 }
 
-/// What the command prints about a complete landscape.
-struct landscape_summary {
-  const landscape_options& options;
-  const landscape_inputs& inputs;
-  const landscape_plan& plan;
-  const landscape_outcome& outcome;
-  double seconds;
-  fs::path folder;
-  std::vector<std::string> files;
-};
-
-std::pair<double, double> extremes_of(const std::vector<evaluation>& grid) {
-  std::pair result{std::numeric_limits<double>::infinity(),
-                   -std::numeric_limits<double>::infinity()};
-  for (const auto& value : grid)
-    if (std::isfinite(value.loss))
-      result = {std::min(result.first, value.loss),
-                std::max(result.second, value.loss)};
-  return result;
-}
-
-void print_landscape_json(const landscape_summary& summary) {
-  const auto& [options, inputs, plan, outcome, seconds, folder, files]
-    = summary;
-  auto [lowest, highest] = extremes_of(outcome.grid);
+void print_landscape_json(const landscape_options& options,
+                          const landscape_inputs& inputs,
+                          const landscape_plan& plan,
+                          const landscape_outcome& outcome,
+                          const std::vector<std::string>& files) {
   auto tracks = json_object::array();
   for (const auto& track : inputs.trajectories)
     tracks.push_back({{"name", track.name}, {"points", track.points.size()}});
   // JSON has null for a loss that is not finite.
-  print_json({{"landscape", folder.string()},
+  print_json({{"landscape", outcome.folder.string()},
               {"directions", options.directions},
               {"explained", json_or_null(plan.explained)},
               {"samples_of", options.split},
               {"samples", plan.indices.size()},
-              {"grid", plan.settings.grid},
+              {"grid", options.grid},
               {"alpha", {plan.alpha.min, plan.alpha.max}},
               {"beta", {plan.beta.min, plan.beta.max}},
               {"loss_at_center", outcome.center.loss},
               {"accuracy_at_center", json_number(outcome.center.accuracy)},
-              {"loss_min", lowest},
-              {"loss_max", highest},
+              {"loss_min", outcome.loss_min},
+              {"loss_max", outcome.loss_max},
               {"rows_before", outcome.rows_before},
               {"rows_computed", outcome.rows_computed},
-              {"wall_seconds", seconds},
+              {"wall_seconds", outcome.wall_seconds},
               {"trajectories", tracks},
               {"files", files}});
 }
 
-void print_landscape_text(const landscape_summary& summary) {
-  const auto& [options, inputs, plan, outcome, seconds, folder, files]
-    = summary;
-  auto [lowest, highest] = extremes_of(outcome.grid);
+void print_landscape_text(const landscape_options& options,
+                          const landscape_inputs& inputs,
+                          const landscape_plan& plan,
+                          const landscape_outcome& outcome,
+                          const std::vector<std::string>& files) {
+  auto time = human_seconds(outcome.wall_seconds);
   print("{}: {} x {} points, {} {} samples, {}; loss {:.4g} at the center, "
         "{:.4g} to {:.4g}\n",
-        folder.string(), plan.settings.grid, plan.settings.grid,
+        outcome.folder.string(), options.grid, options.grid,
         plan.indices.size(), options.split,
         outcome.rows_before > 0
           ? fmt::format("{} of {} rows in {}", outcome.rows_computed,
-                        plan.beta.points, human_seconds(seconds))
-          : human_seconds(seconds),
-        outcome.center.loss, lowest, highest);
+                        plan.beta.points, time)
+          : time,
+        outcome.center.loss, outcome.loss_min, outcome.loss_max);
   for (size_t i : {0u, 1u})
     print("{}: {:.4g} to {:.4g}, {}\n", i == 0 ? "alpha" : "beta",
           i == 0 ? plan.alpha.min : plan.beta.min,
@@ -239,12 +174,7 @@ void print_landscape_text(const landscape_summary& summary) {
 exit_code export_landscape(const landscape_options& options,
                            const components& registry) {
   auto folder = landscape_folder(options);
-  landscape_settings settings{.is_random = options.directions == "random",
-                              .grid = options.grid,
-                              .samples = options.samples,
-                              .seed = static_cast<uint64_t>(options.seed),
-                              .range = range_of(options.range),
-                              .threads = options.thread_count()};
+  auto range = range_of(options.range);
   auto whose = parse_trajectory_choice(options.trajectory);
   // Compute with the run's CPU kernels, because other kernels round
   // differently.
@@ -255,38 +185,16 @@ exit_code export_landscape(const landscape_options& options,
     options.input_runs, registry,
     {.whose = whose, .uses_test_set = options.split == "test", .setup = setup});
   setup.begin("finding the directions");
-  auto plan = plan_landscape(inputs, settings);
+  auto plan = plan_landscape(inputs, options, range);
   setup.end();
   for (const auto& remark : inputs.remarks)
     print_diagnostic("{}\n", remark);
-  stopwatch time;
-  landscape_outcome outcome;
-  {
-    row_progress progress{!options.json};
-    outcome = compute_landscape(
-      inputs, plan,
-      {folder, options.force, &interrupted,
-       [&](int64_t rows, int64_t total) { progress.show(rows, total); }});
-  }
-  if (outcome.grid.empty())
-    throw error(
-      fmt::format(
-        "interrupted: {} of {} rows saved in {}; repeat the command to resume",
-        outcome.rows_before + outcome.rows_computed, plan.beta.points,
-        (folder / "grid.csv").string()),
-      exit_code::interrupted);
-  auto seconds = time.seconds();
-  landscape_summary summary{options,
-                            inputs,
-                            plan,
-                            outcome,
-                            seconds,
-                            folder,
-                            write_results(inputs, plan, folder, options.png)};
+  auto outcome = compute_landscape(inputs, plan, options, folder, interrupted);
+  auto files = write_results(inputs, plan, folder, options.png);
   if (options.json)
-    print_landscape_json(summary);
+    print_landscape_json(options, inputs, plan, outcome, files);
   else
-    print_landscape_text(summary);
+    print_landscape_text(options, inputs, plan, outcome, files);
   return exit_code::success;
 }
 

@@ -21,19 +21,20 @@ struct landscape_options : common_options {
   /// Overwrite earlier results.
   bool force = false;
   /// The plane: "principal" for the first two principal components of the
-  /// trajectories, or "random".
+  /// trajectories, or "random" for two filter-normalized random directions.
   std::string directions = "principal";
   /// Whose path through training is drawn: "mean" (of the nodes), "nodes" (one
   /// path each) or a node ID.
   std::string trajectory = "mean";
   /// "train" or "test".
   std::string split = "train";
-  /// Grid points per axis.
+  /// Grid points per axis, at least 3.
   int64_t grid = 51;
-  /// Number of samples on which each loss is computed; 0 for all.
+  /// Number of randomly chosen samples for each loss; 0 for all.
   int64_t samples = 2000;
   /// "MIN:MAX" or "MIN:MAX,MIN:MAX"; empty to fit the trajectories.
   std::string range;
+  /// Seed for random directions and sample selection.
   int64_t seed = 1;
   /// Also write the figures as PNG.
   bool png = false;

@@ -10,16 +10,21 @@
 #include "models/kernels/digest.hpp"
 #include "models/training/task_evaluation.hpp"
 #include "runtime/os/jobs.hpp"
+#include "runtime/reporting/outputs/console.hpp"
 #include "runtime/reporting/outputs/output_directory.hpp"
+#include "runtime/reporting/outputs/stopwatch.hpp"
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
 #include <cmath>
+#include <cstdio>
 #include <mutex>
 #include <ranges>
 #include <utility>
+
+#include <unistd.h>
 
 namespace caps {
 
@@ -42,10 +47,12 @@ std::vector<int64_t> drawn_samples(std::vector<int64_t> all, int64_t wanted,
   return all;
 }
 
-void find_directions(const landscape_inputs& inputs, landscape_plan& plan) {
+void find_directions(const landscape_inputs& inputs,
+                     const landscape_options& options, landscape_plan& plan) {
   plan.plane.origin = inputs.origin;
-  if (plan.settings.is_random) {
-    random_stream stream{plan.settings.seed, no_node, "landscape directions"};
+  if (options.directions == "random") {
+    random_stream stream{static_cast<uint64_t>(options.seed), no_node,
+                         "landscape directions"};
     const auto& layout = inputs.model->layout();
     plan.plane.first = random_direction(layout, inputs.origin, stream);
     plan.plane.second = random_direction(layout, inputs.origin, stream);
@@ -79,16 +86,12 @@ grid_axis axis_around(double low, double high, int64_t points) {
           static_cast<double>(points - 1 - before) * step, points};
 }
 
-void choose_range(landscape_plan& plan) {
-  auto points = plan.settings.grid;
-  if (const auto& range = plan.settings.range) {
-    plan.alpha = {range->alpha[0], range->alpha[1], points};
-    plan.beta = {range->beta[0], range->beta[1], points};
-    return;
-  }
+/// Fits the axes to the projected trajectories.
+void fit_range(const landscape_options& options, landscape_plan& plan) {
+  auto points = options.grid;
   // Random directions are scaled to the filter norms, so [-1, 1] is the natural
   // range.
-  auto is_random = plan.settings.is_random;
+  auto is_random = options.directions == "random";
   auto choose = [&](double plane_point::* which) {
     double low = 0, high = 0;
     for (const auto& track : plan.projections)
@@ -107,12 +110,12 @@ void choose_range(landscape_plan& plan) {
 /// Returns the text of landscape.json. A saved grid is resumed only if this
 /// text is unchanged.
 std::string describe(const landscape_inputs& inputs,
+                     const landscape_options& options,
                      const landscape_plan& plan) {
-  const auto& options = plan.settings;
   nlohmann::ordered_json result{
     {"about", inputs.title},
-    {"directions", options.is_random ? "random" : "principal"},
-    {"seed", options.seed},
+    {"directions", options.directions},
+    {"seed", static_cast<uint64_t>(options.seed)},
     {"grid", options.grid},
     {"alpha", {plan.alpha.min, plan.alpha.max}},
     {"beta", {plan.beta.min, plan.beta.max}},
@@ -142,9 +145,51 @@ evaluation_sum evaluate_plane_point(const landscape_inputs& inputs,
                              inputs.batch_size);
 }
 
+/// Shows progress continuously on a terminal; otherwise logs a line at growing
+/// intervals, starting after ten seconds.
+class row_progress {
+public:
+  explicit row_progress(bool shown)
+    : visible_(shown), terminal_(isatty(STDERR_FILENO) != 0),
+      due_(terminal_ ? 0.2 : 10) {}
+
+  ~row_progress() {
+    if (visible_ && terminal_)
+      std::fputs("\r\x1b[K", stderr);
+  }
+
+  row_progress(const row_progress&) = delete;
+  row_progress& operator=(const row_progress&) = delete;
+
+  void show(int64_t rows, int64_t total) {
+    auto now = time_.seconds();
+    if (first_ < 0)
+      first_ = rows - 1;
+    if (!visible_ || now < due_)
+      return;
+    due_ = terminal_ ? now + 0.2 : 2 * now;
+    auto left = now * static_cast<double>(total - rows)
+                / static_cast<double>(rows - first_);
+    auto text
+      = fmt::format("{} of {} rows, {} left", rows, total, human_seconds(left));
+    std::fputs((terminal_ ? "\r\x1b[K" + text : text + "\n").c_str(), stderr);
+  }
+
+private:
+  bool visible_;
+  bool terminal_;
+  stopwatch time_;
+  double due_;
+  /// The rows that an earlier invocation completed, which must not count toward
+  /// the speed in the time estimate. -1 until the first call of `show`.
+  int64_t first_ = -1;
+};
+
 /// Computes the missing rows, with one job per grid point.
 void compute_rows(const landscape_inputs& inputs, const landscape_plan& plan,
-                  grid_file& to, const landscape_run& options) {
+                  grid_file& to, size_t threads,
+                  const std::atomic<bool>& interrupted,
+                  row_progress& progress) {
   struct pending_row {
     int64_t row;
     /// The number of points that are still missing. The job that computes the
@@ -169,49 +214,67 @@ void compute_rows(const landscape_inputs& inputs, const landscape_plan& plan,
     if (--pending.left > 0)
       return;
     to.add(pending.row, std::move(pending.values));
-    options.progress(to.rows(), plan.beta.points);
+    progress.show(to.rows(), plan.beta.points);
   };
-  run_jobs(rows.size() * width, plan.settings.threads, options.interrupted,
-           compute_point);
+  run_jobs(rows.size() * width, threads, &interrupted, compute_point);
 }
 
 } // namespace
 
 landscape_plan plan_landscape(const landscape_inputs& inputs,
-                              const landscape_settings& settings) {
+                              const landscape_options& options,
+                              const std::optional<landscape_range>& range) {
   landscape_plan result;
-  result.settings = settings;
-  find_directions(inputs, result);
+  find_directions(inputs, options, result);
   for (const auto& track : inputs.trajectories) {
     auto& projected = result.projections.emplace_back();
     for (const auto& point : track.points)
       projected.push_back(project(result.plane, point.weights));
   }
-  choose_range(result);
-  result.indices
-    = drawn_samples(inputs.indices, settings.samples, settings.seed);
-  result.description = describe(inputs, result);
+  if (range) {
+    result.alpha = {range->alpha[0], range->alpha[1], options.grid};
+    result.beta = {range->beta[0], range->beta[1], options.grid};
+  } else {
+    fit_range(options, result);
+  }
+  result.indices = drawn_samples(inputs.indices, options.samples,
+                                 static_cast<uint64_t>(options.seed));
+  result.description = describe(inputs, options, result);
   return result;
 }
 
 landscape_outcome compute_landscape(const landscape_inputs& inputs,
                                     const landscape_plan& plan,
-                                    const landscape_run& options) {
-  grid_file file{options.folder, plan.description, plan.alpha, plan.beta,
+                                    const landscape_options& options,
+                                    const std::filesystem::path& folder,
+                                    const std::atomic<bool>& interrupted) {
+  stopwatch time;
+  row_progress progress{!options.json};
+  grid_file file{folder, plan.description, plan.alpha, plan.beta,
                  options.force};
   // Register the files, so that they are replaced together with the enclosing
   // run's results.
-  write_results_manifest(options.folder, landscape_file_names());
-  auto plain = (options.folder / "").parent_path();
+  write_results_manifest(folder, landscape_file_names());
+  auto plain = (folder / "").parent_path();
   add_to_manifest(plain.parent_path(), plain.filename());
-  landscape_outcome result;
-  result.rows_before = file.rows();
+  landscape_outcome result{.folder = folder, .rows_before = file.rows()};
   result.center = to_evaluation(evaluate_plane_point(inputs, plan, 0, 0),
                                 inputs.data->shape());
-  compute_rows(inputs, plan, file, options);
+  compute_rows(inputs, plan, file, options.thread_count(), interrupted,
+               progress);
   result.rows_computed = file.rows() - result.rows_before;
-  if (file.rows() == plan.beta.points)
-    result.grid = file.finish();
+  if (file.rows() < plan.beta.points)
+    throw error(
+      fmt::format(
+        "interrupted: {} of {} rows saved in {}; repeat the command to resume",
+        file.rows(), plan.beta.points, (folder / "grid.csv").string()),
+      exit_code::interrupted);
+  for (const auto& value : file.finish())
+    if (std::isfinite(value.loss)) {
+      result.loss_min = std::min(result.loss_min, value.loss);
+      result.loss_max = std::max(result.loss_max, value.loss);
+    }
+  result.wall_seconds = time.seconds();
   return result;
 }
 

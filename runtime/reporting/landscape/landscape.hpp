@@ -4,6 +4,7 @@
 #pragma once
 
 #include "models/training/landscape/directions.hpp"
+#include "runtime/reporting/landscape/export_landscape.hpp"
 #include "runtime/reporting/landscape/grid_file.hpp"
 #include "runtime/reporting/landscape/landscape_inputs.hpp"
 
@@ -11,7 +12,7 @@
 #include <atomic>
 #include <cstdint>
 #include <filesystem>
-#include <functional>
+#include <limits>
 #include <optional>
 #include <string>
 #include <vector>
@@ -32,24 +33,8 @@ struct landscape_range {
   std::array<double, 2> beta{-1, 1};
 };
 
-struct landscape_settings {
-  /// Whether the plane is spanned by two filter-normalized random directions,
-  /// instead of the first two principal components of the trajectories.
-  bool is_random = false;
-  /// Points along each direction, at least 3.
-  int64_t grid = 51;
-  /// Number of randomly chosen samples; 0 for all.
-  int64_t samples = 2000;
-  /// Seed for random directions and sample selection.
-  uint64_t seed = 1;
-  /// `nullopt` fits all trajectories, with a margin.
-  std::optional<landscape_range> range;
-  size_t threads = 1;
-};
-
 /// The plane, grid and samples on which to compute a loss landscape.
 struct landscape_plan {
-  landscape_settings settings;
   parameter_plane plane;
   /// Fraction of the trajectories' variance that each principal direction
   /// explains.
@@ -66,39 +51,35 @@ struct landscape_plan {
 };
 
 /// Chooses the directions, samples and range.
+/// @param range `nullopt` fits all trajectories, with a margin
 /// @throws input_error if there are fewer than three trajectory points for
 ///   principal directions
 landscape_plan plan_landscape(const landscape_inputs& inputs,
-                              const landscape_settings& settings);
+                              const landscape_options& options,
+                              const std::optional<landscape_range>& range);
 
 /// The result of `compute_landscape`.
 struct landscape_outcome {
-  /// The values at all points; empty if the computation was interrupted.
-  std::vector<evaluation> grid;
+  std::filesystem::path folder;
+  /// The extremes of the finite losses on the grid.
+  double loss_min = std::numeric_limits<double>::infinity();
+  double loss_max = -std::numeric_limits<double>::infinity();
   /// Loss and accuracy at the origin.
-  evaluation center;
+  evaluation center{};
   /// The rows of the grid that an earlier invocation saved, and the new ones.
   int64_t rows_before = 0;
   int64_t rows_computed = 0;
+  double wall_seconds = 0;
 };
 
-/// Where `compute_landscape` saves the grid, and how it reports progress.
-struct landscape_run {
-  std::filesystem::path folder;
-  /// Start over if the directory has other contents.
-  bool force = false;
-  /// The interrupt flag; may be null.
-  const std::atomic<bool>* interrupted = nullptr;
-  /// Called after each row with the completed and total row counts; never
-  /// concurrently.
-  std::function<void(int64_t, int64_t)> progress;
-};
-
-/// Computes the loss grid in parallel and saves it row by row (see
-/// `grid_file`).
+/// Computes the loss grid in parallel, saves it row by row in `folder` (see
+/// `grid_file`), and shows the progress on standard error.
+/// @throws error with `exit_code::interrupted` if `interrupted` has stopped it
 landscape_outcome compute_landscape(const landscape_inputs& inputs,
                                     const landscape_plan& plan,
-                                    const landscape_run& options);
+                                    const landscape_options& options,
+                                    const std::filesystem::path& folder,
+                                    const std::atomic<bool>& interrupted);
 
 /// Returns trajectory.csv, with one row per point of every trajectory.
 /// @pre there is a trajectory
