@@ -20,7 +20,6 @@ caps_sources(reporting GROUP outputs
   outputs/weight_files.cpp
   tensorboard/event_file.cpp
   tensorboard/hyperparameters.cpp
-  tensorboard/row_scalars.cpp
   tensorboard/tensorboard_observer.cpp
   tensorboard/tensorboard_session.cpp)
 

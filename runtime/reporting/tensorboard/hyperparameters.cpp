@@ -7,7 +7,6 @@
 #include "messages/base/options.hpp"
 #include "runtime/reporting/outputs/metric_format.hpp"
 #include "runtime/reporting/tensorboard/hyperparameters.pb.h"
-#include "runtime/reporting/tensorboard/row_scalars.hpp"
 #include "runtime/scenario/toml_file.hpp"
 
 #include <fmt/format.h>
@@ -89,6 +88,11 @@ hyperparameters hyperparameters_of(const std::string& scenario,
   hyperparameters result;
   collect("", parse_toml(scenario, origin), result);
   return result;
+}
+
+std::string tag_of_column(const metric_column& column) {
+  return metric_format{column.metric}.label
+         + std::string{column.declaration->chart.tag};
 }
 
 plugin_value experiment_value(std::span<const hyperparameters> sessions,

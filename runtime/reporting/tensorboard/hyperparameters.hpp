@@ -2,7 +2,7 @@
 
 #pragma once
 
-#include "actors/observation/metric_set.hpp"
+#include "actors/observation/metric_columns.hpp"
 #include "runtime/reporting/tensorboard/event_file.hpp"
 
 #include <map>
@@ -25,6 +25,13 @@ using hyperparameters = std::map<std::string, hyperparameter>;
 /// @throws input_error naming `origin` for invalid TOML
 hyperparameters hyperparameters_of(const std::string& scenario,
                                    const std::string& origin);
+
+/// The subdirectory with the metrics that are aggregated over all nodes.
+inline constexpr auto mean_folder = "mean";
+
+/// Returns a tag such as "accuracy/test", which names a column's chart and its
+/// result in the table. Empty if the column is not drawn.
+std::string tag_of_column(const metric_column& column);
 
 /// Returns the HParams experiment summary, which defines the table columns: all
 /// hyperparameters of `sessions` and the result metrics in `mean_folder`.

@@ -7,6 +7,8 @@
 #include "runtime/reporting/tensorboard/tensorboard_session.hpp"
 
 #include "actors/observation/metric_columns.hpp"
+#include "actors/observation/run_metrics.hpp"
+
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -30,6 +32,33 @@ std::string tag_of(const metric_value& metric) {
     result += "/" + metric.subject;
   std::ranges::replace_if(
     result, [](unsigned char c) { return c <= ' ' || c > '~'; }, '_');
+  return result;
+}
+
+void add_scalar(const metric_column& column, double value,
+                std::vector<tagged_scalar>& to) {
+  if (auto tag = tag_of_column(column); !tag.empty())
+    to.push_back({std::move(tag), value});
+}
+
+/// Returns the per-node values of a row, omitting unset ones.
+std::vector<tagged_scalar> scalars_of(const metrics_row& row,
+                                      progress_unit unit) {
+  std::vector<tagged_scalar> result{
+    {position_key(unit), static_cast<double>(row.position)}};
+  for (const auto& [column, value] : column_values(row))
+    if (column.declaration->aggregation != column_aggregation::shared)
+      add_scalar(column, value, result);
+  return result;
+}
+
+/// Returns the aggregates over the nodes of the evaluation at `position`.
+std::vector<tagged_scalar> scalars_of(const metric_aggregate& aggregate,
+                                      int64_t position, progress_unit unit) {
+  std::vector<tagged_scalar> result{
+    {position_key(unit), static_cast<double>(position)}};
+  for (const auto& [name, statistics] : aggregate.columns)
+    add_scalar(parse_metric_column(name).value(), statistics.value, result);
   return result;
 }
 

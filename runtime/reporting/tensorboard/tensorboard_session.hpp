@@ -5,7 +5,6 @@
 #include "runtime/reporting/outputs/output_directory.hpp"
 #include "runtime/reporting/tensorboard/event_file.hpp"
 #include "runtime/reporting/tensorboard/hyperparameters.hpp"
-#include "runtime/reporting/tensorboard/row_scalars.hpp"
 
 #include <cstdint>
 #include <filesystem>
