@@ -11,7 +11,6 @@
 #include "runtime/os/standard_streams.hpp"
 #include "runtime/reporting/report/report_data.hpp"
 #include "runtime/reporting/report/tensorboard_export.hpp"
-#include "runtime/scenario/writer.hpp"
 
 #include <spdlog/logger.h>
 
@@ -34,19 +33,6 @@ void write_report(const run_plan& plan, const run_settings& settings,
     log.warn("cannot write the report: {}", message_of(e));
     print_diagnostic("warning: cannot write the report: {}\n", message_of(e));
   }
-}
-
-tensorboard_observer& add_tensorboard_observer(const run_plan& plan,
-                                               const std::filesystem::path& out,
-                                               observers& all) {
-  const auto& scenario = plan.scenario;
-  tensorboard_run_info run_info;
-  run_info.settings = hyperparameters_of(to_toml(plan.scenario), scenario.name);
-  run_info.roles = plan.facts.outline.roles;
-  run_info.target_note = plan.facts.outline.target_note;
-  run_info.unit = scenario.report_unit();
-  return all.add<tensorboard_observer>(out / tensorboard_directory,
-                                       std::move(run_info));
 }
 
 void add_staleness(tensorboard_observer& to, const std::filesystem::path& out,

@@ -1,6 +1,5 @@
 #pragma once
 
-#include "runtime/reporting/outputs/observers.hpp"
 #include "runtime/reporting/tensorboard/tensorboard_observer.hpp"
 #include "runtime/run/reported_run.hpp"
 
@@ -18,12 +17,6 @@ namespace caps {
 /// logged and do not fail the run.
 void write_report(const run_plan& plan, const run_settings& settings,
                   const report_options& options, spdlog::logger& log);
-
-/// Adds an observer to `all` that writes TensorBoard event files under the
-/// output directory `out`.
-tensorboard_observer& add_tensorboard_observer(const run_plan& plan,
-                                               const std::filesystem::path& out,
-                                               observers& all);
 
 /// Adds the staleness data from a finished run's recording to its TensorBoard
 /// event files. Errors are logged and do not fail the run.

@@ -608,7 +608,7 @@ exit_code run_and_report(const run_plan& plan, const run_settings& settings,
       read_wall_times(results.earlier() / "metrics.csv"));
   auto availability_stats = add_csv_writers(plan, out, all);
   auto event_files = plan.scenario.report_tensorboard
-                       ? &add_tensorboard_observer(plan, out, all)
+                       ? &all.add<tensorboard_observer>(plan, out)
                        : nullptr;
   add_weight_writers(plan, options, results, all);
   run_description description{

@@ -5,8 +5,10 @@
 
 #include "runtime/reporting/tensorboard/tensorboard_observer.hpp"
 
+#include "runtime/engine/planning/plan.hpp"
+#include "runtime/scenario/writer.hpp"
+
 #include <chrono>
-#include <utility>
 
 namespace caps {
 
@@ -20,9 +22,14 @@ double unix_time_seconds() {
 
 } // namespace
 
-tensorboard_observer::tensorboard_observer(std::filesystem::path folder,
-                                           tensorboard_run_info run_info)
-  : folder_(std::move(folder)), run_info_(std::move(run_info)) {}
+tensorboard_observer::tensorboard_observer(const run_plan& plan,
+                                           const std::filesystem::path& results)
+  : folder_(results / tensorboard_directory),
+    run_info_{.settings
+              = hyperparameters_of(to_toml(plan.scenario), plan.scenario.name),
+              .roles = plan.facts.outline.roles,
+              .unit = plan.scenario.report_unit(),
+              .target_note = plan.facts.outline.target_note} {}
 
 tensorboard_session& tensorboard_observer::events() {
   if (!events_) {

@@ -8,12 +8,14 @@
 
 namespace caps {
 
+struct run_plan;
+
 /// Writes TensorBoard event files during a run.
 class tensorboard_observer final : public run_observer {
 public:
-  /// @param run_info run description; its start time is set automatically
-  tensorboard_observer(std::filesystem::path folder,
-                       tensorboard_run_info run_info);
+  /// @param results the run's output directory
+  tensorboard_observer(const run_plan& plan,
+                       const std::filesystem::path& results);
 
   void notify(const run_event& event) override;
 
