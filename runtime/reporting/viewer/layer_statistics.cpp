@@ -1,6 +1,7 @@
 // Computes statistics of each layer of a model, for the viewer. A state's
 // `parts` are its named tensors. It is `exact` if it is the state at the
-// requested event, and not that of an earlier snapshot.
+// requested event, and not that of an earlier snapshot. NaN and infinity are
+// sent as null.
 
 #include "runtime/reporting/viewer/layer_statistics.hpp"
 
@@ -51,10 +52,6 @@ bool have_same_size(const state_tensor& tensor, const state_tensor& other) {
   return tensor.values.size() == other.values.size();
 }
 
-json number_of(double x) {
-  return std::isfinite(x) ? json(x) : json(nullptr);
-}
-
 json layer_of(const state_tensor& tensor) {
   double squares = 0;
   auto low = std::numeric_limits<double>::infinity(), high = -low;
@@ -70,9 +67,9 @@ json layer_of(const state_tensor& tensor) {
   }
   return {{"name", tensor.name},
           {"shape", tensor.shape},
-          {"norm", number_of(std::sqrt(squares))},
-          {"min", number_of(low)},
-          {"max", number_of(high)},
+          {"norm", std::sqrt(squares)},
+          {"min", low},
+          {"max", high},
           {"no_numbers", non_finite_count},
           {"histogram", histogram_of(tensor.values, low, high)}};
 }
@@ -88,12 +85,10 @@ json layers_of(const node_state& state, const node_state* other,
     const auto& part = state.parts[i];
     auto layer = layer_of(part);
     if (other != nullptr)
-      layer["distance"] = number_of(distance_of(part, other->parts[i]));
-    if (part.name == chosen && part.values.size() <= values_max) {
-      auto& values = layer["values"] = json::array();
-      for (auto value : part.values)
-        values.push_back(number_of(static_cast<float>(value)));
-    }
+      layer["distance"] = distance_of(part, other->parts[i]);
+    if (part.name == chosen && part.values.size() <= values_max)
+      layer["values"]
+        = std::vector<float>(part.values.begin(), part.values.end());
     layers.push_back(std::move(layer));
   }
   return {{"event", state.sequence},

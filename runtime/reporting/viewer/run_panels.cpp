@@ -2,7 +2,7 @@
 // downsampled to screen resolution. Times are in nanoseconds. A lane is one
 // node's row in the timeline, and a span a period with one activity. An event
 // `travels` if it is a message between two nodes. ui/src/api.ts documents the
-// fields.
+// fields. NaN and infinity are sent as null.
 
 #include "runtime/reporting/viewer/run_panels.hpp"
 
@@ -28,17 +28,6 @@ constexpr int32_t opening_steps = 3;
 
 /// A straggler computes at least this many times as long as the median node.
 constexpr double straggler_ratio = 1.4;
-
-json json_number(float x) {
-  return std::isfinite(x) ? json(x) : json(nullptr);
-}
-
-json list_of(const std::vector<float>& all) {
-  auto result = json::array();
-  for (auto value : all)
-    result.push_back(json_number(value));
-  return result;
-}
 
 /// Lists the parts of a node's `spans`; `nullopt` if there are more than
 /// `limit` spans, or three times as many parts.
@@ -236,7 +225,7 @@ json run_panels::moment(uint32_t event, const std::string& metric) {
               {"time", begun ? events_[event].time : 0},
               {"nodes", std::move(nodes)}};
   if (!metric.empty())
-    result["values"] = list_of(curves_.at(metric, event));
+    result["values"] = curves_.at(metric, event);
   return result;
 }
 
@@ -260,9 +249,9 @@ json run_panels::spread(const curve_bundle& all, const std::string& metric) {
   return {{"of", name},
           {"aggregation", is_maximum ? "maximum" : "mean"},
           {"count", nodes.size()},
-          {"low", list_of(low)},
-          {"middle", list_of(middle)},
-          {"high", list_of(high)}};
+          {"low", low},
+          {"middle", middle},
+          {"high", high}};
 }
 
 json run_panels::curve(const std::string& name, time_window window,
@@ -273,7 +262,7 @@ json run_panels::curve(const std::string& name, time_window window,
     if (!all.nodes[i].empty()
         && (nodes.empty() || std::ranges::contains(nodes, i)))
       chosen.push_back({{"node", i < nodes_ ? json(i) : json(nullptr)},
-                        {"values", list_of(all.nodes[i])}});
+                        {"values", all.nodes[i]}});
   auto non_finite = json::array();
   for (const auto& point : all.non_finite)
     non_finite.push_back(

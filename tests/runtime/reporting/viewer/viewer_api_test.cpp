@@ -3,6 +3,7 @@
 #include "tests/support/catch.hpp"
 
 #include "messages/base/errors.hpp"
+#include "runtime/os/json_output.hpp"
 #include "runtime/recording/replay/fork_parent.hpp"
 #include "runtime/reporting/viewer/viewer_api.hpp"
 #include "tests/runtime/recording/debugger/synthetic_recording.hpp"
@@ -35,7 +36,9 @@ struct fixture {
       shown.recordings.insert(shown.recordings.begin(), made.file());
       api.emplace(shown, canceled);
     }
-    return api->answer(endpoint_name, nlohmann::json::parse(request_body));
+    // As the page receives it: NaN becomes null.
+    return json::parse(json_line(
+      api->answer(endpoint_name, nlohmann::json::parse(request_body))));
   }
 
   json spans_of(size_t node) {
