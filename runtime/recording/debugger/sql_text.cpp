@@ -10,6 +10,7 @@
 
 #include <algorithm>
 #include <cctype>
+#include <string>
 
 namespace caps {
 
@@ -33,6 +34,27 @@ size_t skip_quoted(std::string_view text, size_t at) {
 
 bool begins_quoted(char c) {
   return c == '\'' || c == '"' || c == '`' || c == '[';
+}
+
+/// Returns `text` with spaces in place of whatever is quoted or in parentheses.
+std::string top_level_of(std::string_view text) {
+  std::string result(text.size(), ' ');
+  size_t depth = 0;
+  for (size_t i = 0; i < text.size();) {
+    auto c = text[i];
+    if (begins_quoted(c)) {
+      i = skip_quoted(text, i);
+      continue; // npos ends the loop
+    }
+    if (c == '(')
+      ++depth;
+    else if (c == ')' && depth > 0)
+      --depth;
+    else if (depth == 0)
+      result[i] = c;
+    ++i;
+  }
+  return result;
 }
 
 } // namespace
@@ -67,54 +89,26 @@ void check_sql_text(std::string_view text) {
 }
 
 size_t find_sql_word(std::string_view text, std::string_view word) {
-  size_t depth = 0;
-  for (size_t i = 0; i < text.size();) {
-    auto c = text[i];
-    if (begins_quoted(c)) {
-      i = skip_quoted(text, i);
-      continue; // npos ends the loop
-    }
-    if (in_word(c)) {
-      auto end = i;
-      while (end < text.size() && in_word(text[end]))
-        ++end;
-      if (depth == 0
-          && std::ranges::equal(text.substr(i, end - i), word, {}, lower,
-                                lower))
-        return i;
-      i = end;
-      continue;
-    }
-    if (c == '(')
-      ++depth;
-    if (c == ')' && depth > 0)
-      --depth;
-    ++i;
+  auto top = top_level_of(text);
+  for (auto first = std::ranges::find_if(top, in_word); first != top.end();) {
+    auto last = std::find_if_not(first, top.end(), in_word);
+    if (std::ranges::equal(std::string_view{first, last}, word, {}, lower,
+                           lower))
+      return static_cast<size_t>(first - top.begin());
+    first = std::find_if(last, top.end(), in_word);
   }
   return std::string_view::npos;
 }
 
 std::vector<std::string_view> sql_expressions(std::string_view list) {
+  auto top = top_level_of(list);
   std::vector<std::string_view> result;
-  size_t depth = 0, first = 0;
-  auto take = [&](size_t end) {
+  for (size_t first = 0; first <= list.size();) {
+    auto end = std::min(top.find(',', first), list.size());
     auto expression = list.substr(first, end - first);
     result.push_back(expression.substr(0, find_sql_word(expression, "as")));
     first = end + 1;
-  };
-  for (size_t i = 0; i < list.size();) {
-    auto c = list[i];
-    if (begins_quoted(c)) {
-      i = std::min(skip_quoted(list, i), list.size());
-      continue;
-    }
-    depth += c == '(';
-    depth -= c == ')' && depth > 0;
-    if (c == ',' && depth == 0)
-      take(i);
-    ++i;
   }
-  take(list.size());
   return result;
 }
 
