@@ -259,10 +259,8 @@ constexpr std::array commands{
     "tensor's L2 norm. It turns 'exact' on and re-executes the whole run "
     "once.\n"
     "Also accepts the event columns loss, norm, staleness, bytes and waited.\n"
-    "PNG and SVG "
-    "output requires Python with matplotlib.\n"
-    "--force overwrites an existing "
-    "FILE.",
+    "PNG and SVG output requires Python with matplotlib.\n"
+    "--force overwrites an existing FILE.",
     plot_command, complete_plot},
   replay_command{
     "fork",
