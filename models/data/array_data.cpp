@@ -136,8 +136,11 @@ private:
     auto result = read_label_array(
       targets, regression_ || (targets.is_real() && options_.classes == 0),
       source.dtype);
-    result.samples = std::make_shared<array_samples>(
-      inputs, has_channels_last(inputs), source.dtype);
+    auto channels_last = has_channels_last(inputs);
+    if (inputs.shape.empty() || inputs.bytes.empty())
+      throw data_error(fmt::format("{}: holds no samples", inputs.origin));
+    result.samples
+      = std::make_shared<array_samples>(inputs, channels_last, source.dtype);
     if (auto name = client_id_ + "_" + split;
         !client_id_.empty() && (needs_clients || arrays.contains(name)))
       result.clients = read_client_array(load(name), result.size());

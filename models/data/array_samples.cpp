@@ -45,12 +45,10 @@ void check_finite_array(const file_array& array, at::ScalarType dtype) {
 array_samples::array_samples(file_array array, bool channels_last,
                              at::ScalarType dtype)
   : numbers_(std::move(array)), channels_last_(channels_last) {
-  const auto& stored = numbers();
-  if (stored.shape.empty() || stored.bytes.empty())
-    throw data_error(fmt::format("{}: holds no samples", stored.origin));
-  check_finite_array(stored, dtype);
-  bytes_ = stored.bytes.size() / static_cast<size_t>(stored.size());
-  digest_ = checksum(stored.bytes);
+  check_finite_array(numbers_, dtype);
+  if (numbers_.size() > 0)
+    bytes_ = numbers_.bytes.size() / static_cast<size_t>(numbers_.size());
+  digest_ = checksum(numbers_.bytes);
 }
 
 } // namespace caps

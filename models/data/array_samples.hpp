@@ -11,8 +11,7 @@ namespace caps {
 /// array. Shared by all threads.
 class array_samples {
 public:
-  /// @throws data_error if the array is empty, or has a value that is not
-  ///   finite in `dtype`
+  /// @throws data_error if a value is not finite in `dtype`
   array_samples(file_array array, bool channels_last, at::ScalarType dtype);
 
   /// Dtype and shape [n, ...] of the samples. Use `read` to access the data.

@@ -1,4 +1,4 @@
-// Random crops and flips, shared by all image datasets.
+// Random crops and flips, for batches on the host and on a device.
 
 #pragma once
 

@@ -1,7 +1,7 @@
-// The dataset behind CSV, NumPy and safetensors files, and the per-channel
-// statistics with which it is standardized. It keeps the raw array and
-// normalizes each batch on demand, as (x - mean) / standard deviation. uint8
-// values are first divided by 255.
+// The dataset behind CSV, NumPy and safetensors files and the built-in images,
+// and the per-channel statistics with which it is standardized. It keeps the
+// raw array and normalizes each batch on demand, as (x - mean) / standard
+// deviation. uint8 values are first divided by 255.
 
 #include "models/data/file_dataset.hpp"
 
@@ -9,6 +9,7 @@
 #include "messages/base/errors.hpp"
 #include "models/data/crop_flip.hpp"
 
+#include <ATen/core/DimVector.h>
 #include <ATen/ops/empty.h>
 #include <c10/util/accumulate.h>
 
@@ -25,11 +26,11 @@ struct channel_strides {
   int64_t plane;
   bool last;
 
-  explicit channel_strides(const array_samples& source)
-    : channels(sample_shape(source).front()), last(source.channels_last()) {
-    auto shape = sample_shape(source);
-    plane = c10::multiply_integers(shape.begin() + 1, shape.end());
-  }
+  /// @param shape the result of `sample_shape`
+  channel_strides(const std::vector<int64_t>& shape, bool channels_last)
+    : channels(shape.front()),
+      plane(c10::multiply_integers(shape.begin() + 1, shape.end())),
+      last(channels_last) {}
 
   int64_t first(int64_t channel) const {
     return last ? channel : channel * plane;
@@ -39,6 +40,17 @@ struct channel_strides {
 };
 
 namespace {
+
+template <class Real>
+byte_tables<Real> byte_values(const std::vector<channel_statistics>& channels) {
+  byte_tables<Real> result(channels.size());
+  for (size_t c = 0; c < channels.size(); ++c)
+    for (size_t byte = 0; byte < 256; ++byte)
+      result[c][byte]
+        = static_cast<Real>((static_cast<double>(byte) / 255 - channels[c].mean)
+                            / channels[c].deviation);
+  return result;
+}
 
 double max_magnitude(const channel_summary& summary) {
   return std::max(std::abs(summary.min), std::abs(summary.max));
@@ -123,6 +135,31 @@ std::vector<int64_t> sample_shape(const array_samples& source) {
   return result;
 }
 
+channel_statistics statistics_of_bytes(const std::array<int64_t, 256>& counts) {
+  // Integer sums convert to double exactly up to 2^53.
+  int64_t count = 0;
+  int64_t sum = 0;
+  int64_t squares = 0;
+  for (int64_t byte = 0; byte < 256; ++byte) {
+    auto n = counts[static_cast<size_t>(byte)];
+    count += n;
+    sum += n * byte;
+    squares += n * byte * byte;
+  }
+  channel_statistics result;
+  if (count == 0)
+    return result;
+  auto n = static_cast<double>(count);
+  auto mean = static_cast<double>(sum) / n;
+  auto variance = static_cast<double>(squares) / n - mean * mean;
+  result.mean = mean / 255;
+  // A constant channel keeps the default deviation of 1, because
+  // standardization divides by it.
+  if (variance > 1e-9)
+    result.deviation = std::sqrt(variance) / 255;
+  return result;
+}
+
 bool channel_summary::is_constant() const {
   return max - min
          <= 2 * std::numeric_limits<double>::epsilon() * max_magnitude(*this);
@@ -138,7 +175,7 @@ channel_summary summarize_values(std::span<const double> values) {
 
 std::vector<channel_summary> summarize_channels(const array_samples& source,
                                                 std::span<const int64_t> rows) {
-  channel_strides strides{source};
+  channel_strides strides{sample_shape(source), source.channels_last()};
   auto channel_count = static_cast<size_t>(strides.channels);
   auto for_each_number = [&](auto type, auto&& f) {
     for (auto row : rows) {
@@ -211,8 +248,8 @@ batch file_dataset::gather(std::span<const int64_t> indices,
   for (auto i : indices)
     check_sample(i);
   auto count = static_cast<int64_t>(indices.size());
-  auto extents = shape_.sample;
-  extents.insert(extents.begin(), count);
+  at::DimVector extents{count};
+  extents.append(shape_.sample.begin(), shape_.sample.end());
   auto is_double = dtype == at::kDouble;
   batch result{at::empty(extents, is_double ? at::kDouble : at::kFloat), {}};
   if (is_double)
@@ -242,7 +279,7 @@ void file_dataset::gather_into(Real* out, std::span<const int64_t> indices,
                                const byte_tables<Real>& tables,
                                const augmentation& augmentation,
                                random_stream* stream) const {
-  channel_strides strides{*source_};
+  channel_strides strides{shape_.sample, source_->channels_last()};
   auto height = shape_.sample.size() == 3 ? shape_.sample[1] : 1;
   auto width = shape_.sample.size() == 3 ? shape_.sample[2] : strides.plane;
   // Writes one channel. The strides also convert channels-last input to

@@ -1,8 +1,10 @@
 #pragma once
 
 #include "models/data/array_samples.hpp"
-#include "models/data/image_dataset.hpp"
+#include "models/data/dataset.hpp"
+#include "models/data/preprocessing.hpp"
 
+#include <array>
 #include <limits>
 #include <memory>
 #include <string>
@@ -19,10 +21,16 @@ struct sample_targets {
   int64_t class_count = 0;
 };
 
-/// A dataset of the user's own files. It keeps the raw samples in one array,
-/// and normalizes them for each batch. uint8 data becomes (byte / 255 - mean) /
-/// standard deviation, and other data (x - mean) / standard deviation.
-class file_dataset final : public dataset {
+/// Per-channel lookup tables from byte to normalized value. A lookup is faster
+/// than the arithmetic and rounds only once.
+template <class Real>
+using byte_tables = std::vector<std::array<Real, 256>>;
+
+/// A dataset that keeps the raw samples of its files in one array, and
+/// normalizes them for each batch. uint8 data becomes (byte / 255 - mean) /
+/// standard deviation, and other data (x - mean) / standard deviation. Random
+/// crops pad with black (a raw 0) and precede the flip.
+class file_dataset : public dataset {
 public:
   /// @param rows indices into `source` of this dataset's samples
   /// @param statistics one entry per channel or feature
@@ -69,6 +77,9 @@ private:
 /// Returns the model input shape of one sample. Images are [channels, height,
 /// width]; 2-D samples get one channel.
 std::vector<int64_t> sample_shape(const array_samples& source);
+
+/// Computes channel statistics from a histogram of byte values.
+channel_statistics statistics_of_bytes(const std::array<int64_t, 256>& counts);
 
 /// The distribution of one channel or feature.
 struct channel_summary {

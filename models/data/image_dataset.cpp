@@ -1,47 +1,37 @@
 // An in-memory dataset of uint8 images. MNIST, CIFAR and the synthetic images
 // use it. The file also measures the mean and standard deviation of each
-// channel, with which batches are normalized through lookup tables.
+// channel, with which batches are normalized.
 
 #include "models/data/image_dataset.hpp"
 
 #include "messages/base/checksums.hpp"
 #include "messages/base/errors.hpp"
-#include "models/data/crop_flip.hpp"
-
-#include <ATen/ops/empty.h>
+#include "models/data/partition.hpp"
 
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <cmath>
+#include <array>
 #include <functional>
 
 namespace caps {
 
-channel_statistics statistics_of_bytes(const std::array<int64_t, 256>& counts) {
-  // Integer sums convert to double exactly up to 2^53.
-  int64_t count = 0;
-  int64_t sum = 0;
-  int64_t squares = 0;
-  for (int64_t byte = 0; byte < 256; ++byte) {
-    auto n = counts[static_cast<size_t>(byte)];
-    count += n;
-    sum += n * byte;
-    squares += n * byte * byte;
-  }
-  channel_statistics result;
-  if (count == 0)
-    return result;
-  auto n = static_cast<double>(count);
-  auto mean = static_cast<double>(sum) / n;
-  auto variance = static_cast<double>(squares) / n - mean * mean;
-  result.mean = mean / 255;
-  // A constant channel keeps the default deviation of 1, because
-  // standardization divides by it.
-  if (variance > 1e-9)
-    result.deviation = std::sqrt(variance) / 255;
-  return result;
+namespace {
+
+/// Returns the pixels as an array that keeps `images` alive.
+std::shared_ptr<const array_samples>
+pixel_samples(const std::shared_ptr<const image_set>& images) {
+  return std::make_shared<array_samples>(
+    file_array{
+      /*origin=*/"",
+      at::kByte,
+      {images->size(), images->channels, images->height, images->width},
+      std::as_bytes(std::span{images->pixels}),
+      images},
+    /*channels_last=*/false, at::kFloat);
 }
+
+} // namespace
 
 std::vector<channel_statistics> measure(const image_set& images) {
   // Use four histograms: adjacent pixels are often equal, which would serialize
@@ -73,71 +63,17 @@ std::vector<channel_statistics> measure(const image_set& images) {
 
 image_dataset::image_dataset(image_set images,
                              const std::vector<channel_statistics>& statistics)
-  : images_(std::move(images)), floats_(byte_values<float>(statistics)),
-    doubles_(byte_values<double>(statistics)) {}
+  : image_dataset(std::make_shared<const image_set>(std::move(images)),
+                  statistics) {}
 
-data_shape image_dataset::shape() const {
-  return {{images_.channels, images_.height, images_.width}, images_.classes};
-}
-
-std::vector<double> image_dataset::black() const {
-  std::vector<double> result;
-  for (const auto& table : doubles_)
-    result.push_back(table[0]);
-  return result;
-}
+image_dataset::image_dataset(std::shared_ptr<const image_set> images,
+                             const std::vector<channel_statistics>& statistics)
+  : file_dataset(pixel_samples(images), all_samples(images->size()),
+                 {images->labels, {}, images->classes}, statistics),
+    images_(std::move(images)) {}
 
 uint64_t image_dataset::digest() const {
-  return hash_ranges(images_.pixels, images_.labels, shape().sample);
-}
-
-batch image_dataset::gather(std::span<const int64_t> indices,
-                            at::ScalarType dtype,
-                            const augmentation& augmentation,
-                            random_stream* stream) const {
-  if (augmentation.enabled() && stream == nullptr)
-    throw error("augmentation needs a random stream");
-  auto count = static_cast<int64_t>(indices.size());
-  batch result;
-  result.input
-    = at::empty({count, images_.channels, images_.height, images_.width},
-                dtype == at::kDouble ? at::kDouble : at::kFloat);
-  result.target = at::empty({count}, at::kLong);
-  if (dtype == at::kDouble)
-    gather_into(result.input.data_ptr<double>(), indices, doubles_,
-                augmentation, stream);
-  else
-    gather_into(result.input.data_ptr<float>(), indices, floats_, augmentation,
-                stream);
-  result.input = result.input.to(dtype); // nothing to do for float and double
-  auto target = result.target.data_ptr<int64_t>();
-  for (auto i : indices)
-    *target++ = images_.labels[static_cast<size_t>(i)];
-  return result;
-}
-
-template <class Real>
-void image_dataset::gather_into(Real* out, std::span<const int64_t> indices,
-                                const byte_tables<Real>& values,
-                                const augmentation& augmentation,
-                                random_stream* stream) const {
-  auto plane = images_.plane();
-  for (auto i : indices) {
-    check_sample(i);
-    auto in = images_.pixels.data() + i * images_.channels * plane;
-    auto crop
-      = augmentation.enabled() ? draw(augmentation, *stream) : crop_flip{};
-    for (const auto& table : values) {
-      if (augmentation.enabled())
-        apply_crop_flip(out, images_.height, images_.width, table[0], crop,
-                        [&](int64_t pixel) { return table[in[pixel]]; });
-      else
-        std::transform(in, in + plane, out,
-                       [&](uint8_t byte) { return table[byte]; });
-      in += plane;
-      out += plane;
-    }
-  }
+  return hash_ranges(images_->pixels, images_->labels, shape().sample);
 }
 
 dataset_pair make_image_datasets(image_set train, image_set test,

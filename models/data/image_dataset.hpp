@@ -1,10 +1,9 @@
 #pragma once
 
-#include "models/data/dataset.hpp"
-#include "models/data/preprocessing.hpp"
+#include "models/data/file_dataset.hpp"
 
-#include <array>
 #include <cstdint>
+#include <memory>
 #include <vector>
 
 namespace caps {
@@ -26,67 +25,28 @@ struct image_set {
   int64_t plane() const noexcept { return height * width; }
 };
 
-/// Per-channel lookup tables from byte to normalized value. A lookup is faster
-/// than the arithmetic and rounds only once.
-template <class Real>
-using byte_tables = std::vector<std::array<Real, 256>>;
-
-template <class Real>
-byte_tables<Real> byte_values(const std::vector<channel_statistics>& channels) {
-  byte_tables<Real> result(channels.size());
-  for (size_t c = 0; c < channels.size(); ++c)
-    for (size_t byte = 0; byte < 256; ++byte)
-      result[c][byte]
-        = static_cast<Real>((static_cast<double>(byte) / 255 - channels[c].mean)
-                            / channels[c].deviation);
-  return result;
-}
-
-/// Computes channel statistics from a histogram of byte values.
-channel_statistics statistics_of_bytes(const std::array<int64_t, 256>& counts);
-
 /// Computes the statistics of all channels in one pass.
 std::vector<channel_statistics> measure(const image_set& images);
 
 /// An in-memory dataset of uint8 images, for MNIST, CIFAR and their variants.
-/// Batches are normalized per channel as (byte / 255 - mean) / standard
-/// deviation. Random crops pad with black (byte 0) and precede the flip.
-class image_dataset : public dataset {
+/// Batches are normalized per channel, like those of any uint8 array.
+class image_dataset : public file_dataset {
 public:
   /// @pre `statistics` has one entry per channel, and the image set is
   ///   consistent
   image_dataset(image_set images,
                 const std::vector<channel_statistics>& statistics);
 
-  using dataset::gather;
-
-  int64_t size() const override { return images_.size(); }
-
-  data_shape shape() const override;
-
-  std::span<const int64_t> labels() const override { return images_.labels; }
-
-  batch gather(std::span<const int64_t> indices, at::ScalarType dtype,
-               const augmentation& transform,
-               random_stream* stream) const override;
-
-  std::vector<double> black() const override;
-
   uint64_t digest() const override;
 
   /// The raw images.
-  const image_set& images() const noexcept { return images_; }
+  const image_set& images() const noexcept { return *images_; }
 
 private:
-  template <class Real>
-  void gather_into(Real* out, std::span<const int64_t> indices,
-                   const byte_tables<Real>& values,
-                   const augmentation& augmentation,
-                   random_stream* stream) const;
+  image_dataset(std::shared_ptr<const image_set> images,
+                const std::vector<channel_statistics>& statistics);
 
-  image_set images_;
-  byte_tables<float> floats_;
-  byte_tables<double> doubles_;
+  std::shared_ptr<const image_set> images_;
 };
 
 /// Makes both splits, standardized with the statistics of `saved` (the
