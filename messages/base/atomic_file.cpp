@@ -27,13 +27,11 @@ error refused(const char* description, const std::filesystem::path& path) {
 /// Makes the entries of a directory durable. Errors call it `name`.
 void sync_directory(const pinned_directory& folder,
                     const std::filesystem::path& name) {
-  auto descriptor
-    = ::open((folder / ".").c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  if (descriptor < 0)
+  unique_fd directory{
+    ::open((folder / ".").c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
+  if (!directory)
     throw refused("open", name / ".");
-  auto failed = ::fsync(descriptor) != 0;
-  ::close(descriptor);
-  if (failed)
+  if (::fsync(directory.get()) != 0)
     throw refused("sync", name / ".");
 }
 
@@ -42,13 +40,13 @@ void sync_directory(const pinned_directory& folder,
 atomic_file::atomic_file(std::filesystem::path path)
   : path_(std::move(path)), temporary_(path_) {
   temporary_ += temporary_suffix;
-  descriptor_ = create_file(temporary_);
-  if (descriptor_ < 0)
+  file_ = unique_fd{create_file(temporary_)};
+  if (!file_)
     throw refused("create", temporary_);
 }
 
 atomic_file::~atomic_file() {
-  close();
+  file_ = {};
   if (!committed_)
     ::unlink(
       (pinned_directory{path_.parent_path()} / temporary_.filename()).c_str());
@@ -56,7 +54,7 @@ atomic_file::~atomic_file() {
 
 void atomic_file::write(std::span<const std::byte> bytes) {
   while (!bytes.empty()) {
-    auto n = ::write(descriptor_, bytes.data(), bytes.size());
+    auto n = ::write(file_.get(), bytes.data(), bytes.size());
     if (n < 0 && errno == EINTR)
       continue;
     if (n < 0)
@@ -68,9 +66,9 @@ void atomic_file::write(std::span<const std::byte> bytes) {
 void atomic_file::commit(fsync_mode sync_mode) {
   // Sync the data before the rename, so that the name never refers to a partial
   // file. Then sync the directory, which makes the rename itself durable.
-  if (sync_mode == fsync_mode::now && ::fsync(descriptor_) != 0)
+  if (sync_mode == fsync_mode::now && ::fsync(file_.get()) != 0)
     throw refused("sync", temporary_);
-  close();
+  file_ = {};
   pinned_directory folder{path_.parent_path()};
   auto from = folder / temporary_.filename();
   auto to = folder / path_.filename();
@@ -79,12 +77,6 @@ void atomic_file::commit(fsync_mode sync_mode) {
   committed_ = true;
   if (sync_mode == fsync_mode::now)
     sync_directory(folder, path_.parent_path());
-}
-
-void atomic_file::close() noexcept {
-  if (descriptor_ >= 0)
-    ::close(descriptor_);
-  descriptor_ = -1;
 }
 
 void write_file(const std::filesystem::path& file, std::string_view content,

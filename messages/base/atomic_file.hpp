@@ -1,5 +1,7 @@
 #pragma once
 
+#include "messages/base/unique_fd.hpp"
+
 #include <cstddef>
 #include <cstdint>
 #include <filesystem>
@@ -39,11 +41,9 @@ public:
   void commit(fsync_mode sync_mode = fsync_mode::now);
 
 private:
-  void close() noexcept;
-
   std::filesystem::path path_;
   std::filesystem::path temporary_;
-  int descriptor_ = -1;
+  unique_fd file_;
   bool committed_ = false;
 };
 

@@ -3,6 +3,7 @@
 #include "messages/base/mapped_file.hpp"
 
 #include "messages/base/errors.hpp"
+#include "messages/base/unique_fd.hpp"
 
 #include <fmt/format.h>
 
@@ -12,7 +13,6 @@
 #include <fcntl.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
 namespace caps {
 
@@ -22,29 +22,23 @@ mapped_file::mapped_file(const std::string& path) {
       fmt::format("{}: cannot be read: {}", path, std::strerror(code)));
   };
   // Without O_NONBLOCK, opening a FIFO would wait for a writer.
-  auto file = ::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-  if (file < 0)
-    throw problem(errno);
+  unique_fd file{::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK)};
   struct stat info{};
-  auto code = ::fstat(file, &info) != 0 ? errno
-              : S_ISDIR(info.st_mode)   ? EISDIR
-              : !S_ISREG(info.st_mode)  ? EINVAL
-                                        : 0;
+  if (!file || ::fstat(file.get(), &info) != 0)
+    throw problem(errno);
+  if (!S_ISREG(info.st_mode))
+    throw problem(S_ISDIR(info.st_mode) ? EISDIR : EINVAL);
   auto size = static_cast<size_t>(info.st_size);
-  if (code == 0 && size > 0) {
-    auto begin = ::mmap(nullptr, size, PROT_READ, MAP_SHARED, file, 0);
-    if (begin == MAP_FAILED)
-      code = errno;
-    else
-      bytes_ = {static_cast<const std::byte*>(begin), size};
-  }
-  ::close(file);
-  if (code != 0)
-    throw problem(code);
+  if (size == 0)
+    return;
+  auto begin = ::mmap(nullptr, size, PROT_READ, MAP_SHARED, file.get(), 0);
+  if (begin == MAP_FAILED)
+    throw problem(errno);
+  bytes_ = {static_cast<const std::byte*>(begin), size};
   // Copy a small file, to save a mapping.
-  if (constexpr size_t copied_max = 256 << 10; size > 0 && size <= copied_max) {
+  if (constexpr size_t copied_max = 256 << 10; size <= copied_max) {
     copy_.assign(bytes_.begin(), bytes_.end());
-    ::munmap(const_cast<std::byte*>(bytes_.data()), size);
+    ::munmap(begin, size);
     bytes_ = copy_;
   }
 }

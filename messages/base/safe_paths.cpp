@@ -74,16 +74,11 @@ void check_may_write() {
 pinned_directory::pinned_directory(const std::filesystem::path& folder)
   : descriptor_(
       ::open((folder / ".").c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)),
-    path_(fmt::format("/dev/fd/{}", descriptor_)) {
+    path_(fmt::format("/dev/fd/{}", descriptor_.get())) {
   // Where no path leads through the descriptor, the name has to do.
   if (::access((path_ / ".").c_str(), F_OK) != 0)
     path_ = folder;
   check_may_write();
-}
-
-pinned_directory::~pinned_directory() {
-  if (descriptor_ >= 0)
-    ::close(descriptor_);
 }
 
 int create_file(const std::filesystem::path& file, int flags) {

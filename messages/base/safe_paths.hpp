@@ -3,6 +3,8 @@
 
 #pragma once
 
+#include "messages/base/unique_fd.hpp"
+
 #include <filesystem>
 #include <string_view>
 
@@ -53,10 +55,6 @@ class pinned_directory {
 public:
   /// If `folder` cannot be opened, operations on its entries report why.
   explicit pinned_directory(const std::filesystem::path& folder);
-  ~pinned_directory();
-
-  pinned_directory(const pinned_directory&) = delete;
-  pinned_directory& operator=(const pinned_directory&) = delete;
 
   /// Valid in this process, as long as this object exists.
   const std::filesystem::path& path() const noexcept { return path_; }
@@ -66,7 +64,7 @@ public:
   }
 
 private:
-  int descriptor_;
+  unique_fd descriptor_;
   std::filesystem::path path_;
 };
 

@@ -6,6 +6,7 @@
 
 #include "messages/base/checksums.hpp"
 #include "messages/base/errors.hpp"
+#include "messages/base/unique_fd.hpp"
 
 #include <ATen/ops/empty.h>
 
@@ -64,32 +65,28 @@ public:
 
 class file_source final : public safetensors_source {
 public:
-  /// Opens without blocking, so that a FIFO in place of the file is refused by
-  /// `read_size` instead of hanging the process.
+  /// Opens without blocking, so that a FIFO in place of the file is refused
+  /// instead of hanging the process.
   explicit file_source(const std::filesystem::path& path)
     : name_(path.string()),
-      descriptor_(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK)) {
-    if (descriptor_ < 0)
+      file_(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK)) {
+    if (!file_)
       throw data_error(
         fmt::format("cannot open {}: {}", name_, std::strerror(errno)));
-    try {
-      read_size();
-    } catch (...) {
-      ::close(descriptor_);
-      throw;
-    }
+    struct stat status{};
+    if (::fstat(file_.get(), &status) != 0)
+      throw data_error(
+        fmt::format("cannot read {}: {}", name_, std::strerror(errno)));
+    if (!S_ISREG(status.st_mode))
+      throw data_error(fmt::format("{} is not a file", name_));
+    size_ = static_cast<uint64_t>(status.st_size);
   }
-
-  ~file_source() override { ::close(descriptor_); }
-
-  file_source(const file_source&) = delete;
-  file_source& operator=(const file_source&) = delete;
 
   uint64_t size() const override { return size_; }
 
   size_t read(std::span<std::byte> bytes) override {
     for (;;) {
-      auto n = ::read(descriptor_, bytes.data(), bytes.size());
+      auto n = ::read(file_.get(), bytes.data(), bytes.size());
       if (n < 0 && errno == EINTR)
         continue;
       if (n < 0)
@@ -101,18 +98,8 @@ public:
   }
 
 private:
-  void read_size() {
-    struct stat status{};
-    if (::fstat(descriptor_, &status) != 0)
-      throw data_error(
-        fmt::format("cannot read {}: {}", name_, std::strerror(errno)));
-    if (!S_ISREG(status.st_mode))
-      throw data_error(fmt::format("{} is not a file", name_));
-    size_ = static_cast<uint64_t>(status.st_size);
-  }
-
   std::string name_;
-  int descriptor_;
+  unique_fd file_;
   uint64_t size_ = 0;
   uint64_t position_ = 0;
 };

@@ -1,4 +1,4 @@
-// Creates and owns file descriptors: memory files, pipes and socket pairs.
+// Creates file descriptors: memory files, pipes and socket pairs.
 
 #include "runtime/os/file_descriptors.hpp"
 
