@@ -10,6 +10,7 @@
 
 #include <fmt/format.h>
 
+#include <condition_variable>
 #include <cstdio>
 
 #include <unistd.h>
@@ -38,8 +39,9 @@ std::atomic<int> active_run_count{0};
 } // namespace
 
 setup_phase::setup_phase(const options& config)
-  : options_(config), terminal_(isatty(STDERR_FILENO) != 0),
-    thread_([this] { watch(); }) {}
+  : options_(config), terminal_(isatty(STDERR_FILENO) != 0) {
+  start_thread();
+}
 
 setup_phase::~setup_phase() {
   end();
@@ -66,33 +68,26 @@ void setup_phase::end() {
   if (!thread_.joinable())
     return;
   delegate_interrupts();
-  {
-    std::lock_guard lock{mutex_};
-    over_ = true;
-    clear_line();
-  }
-  changed_.notify_all();
-  thread_.join();
+  thread_ = {}; // joins the thread
+  std::lock_guard lock{mutex_};
+  clear_line();
 }
 
-/// Stops the thread while `f` runs, because forking the process requires a
-/// single thread.
 void setup_phase::without_thread(const std::function<void()>& f) {
-  {
-    std::lock_guard lock{mutex_};
-    thread_paused_ = true;
-  }
-  changed_.notify_all();
-  thread_.join();
-  thread_paused_ = false;
+  thread_ = {};
   f();
-  thread_ = std::thread{[this] { watch(); }};
+  start_thread();
 }
 
-void setup_phase::watch() {
+void setup_phase::start_thread() {
+  thread_ = std::jthread{[this](const std::stop_token& stop) { watch(stop); }};
+}
+
+void setup_phase::watch(const std::stop_token& stop) {
+  std::condition_variable_any timer;
   std::unique_lock lock{mutex_};
-  while (!changed_.wait_for(lock, setup_poll_interval,
-                            [this] { return over_ || thread_paused_; })) {
+  while (!timer.wait_for(lock, stop, setup_poll_interval,
+                         [&] { return stop.stop_requested(); })) {
     auto now = clock::now();
     exit_if_interrupted(now);
     show(now);

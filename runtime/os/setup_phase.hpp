@@ -2,7 +2,6 @@
 
 #include <atomic>
 #include <chrono>
-#include <condition_variable>
 #include <functional>
 #include <mutex>
 #include <optional>
@@ -42,13 +41,14 @@ public:
   /// Ends the setup, whether the run starts or has failed.
   void end();
 
-  /// Calls `f` with the progress thread stopped, for example in order to fork.
+  /// Calls `f` with the progress thread stopped, as forking requires.
   void without_thread(const std::function<void()>& f);
 
 private:
   using clock = std::chrono::steady_clock;
 
-  void watch();
+  void start_thread();
+  void watch(const std::stop_token& stop);
   void exit_if_interrupted(clock::time_point now);
   void show(clock::time_point now);
   void clear_line();
@@ -56,17 +56,14 @@ private:
   options options_;
   bool terminal_;
   std::mutex mutex_;
-  std::condition_variable changed_;
   std::string description_;
   clock::time_point started_at_ = clock::now();
   /// Time into the stage at which to print next.
   clock::duration due_{0};
   bool line_shown_ = false;
   bool interrupts_delegated_ = false;
-  bool over_ = false;
-  bool thread_paused_ = false;
   std::optional<clock::time_point> interrupted_at_;
-  std::thread thread_;
+  std::jthread thread_;
 };
 
 } // namespace caps

@@ -18,16 +18,8 @@
 namespace caps {
 
 shutdown_watchdog::shutdown_watchdog(std::chrono::milliseconds limit)
-  : limit_(limit), thread_([this] { watch(); }) {}
-
-shutdown_watchdog::~shutdown_watchdog() {
-  {
-    std::lock_guard lock{mutex_};
-    disarmed_ = true;
-  }
-  changed_.notify_all();
-  thread_.join();
-}
+  : limit_(limit),
+    thread_([this](const std::stop_token& stop) { watch(stop); }) {}
 
 void shutdown_watchdog::arm(exit_code code, const std::string& text) {
   {
@@ -37,18 +29,18 @@ void shutdown_watchdog::arm(exit_code code, const std::string& text) {
   changed_.notify_all();
 }
 
-void shutdown_watchdog::watch() {
+void shutdown_watchdog::watch(const std::stop_token& stop) {
   std::unique_lock lock{mutex_};
-  changed_.wait(lock,
-                [this] { return disarmed_ || pending_exit_.has_value(); });
+  if (!changed_.wait(lock, stop, [this] { return pending_exit_.has_value(); }))
+    return;
   // After a failure or an interrupt, a busy thread may be in an endless loop.
   idle_timeout timeout{limit_, [this] {
                          return pending_exit_->code == exit_code::success
                                 && is_any_process_busy(own_process_tree());
                        }};
   while (!timeout.has_expired())
-    if (changed_.wait_for(lock, idle_timeout::sample_interval,
-                          [this] { return disarmed_; }))
+    if (changed_.wait_for(lock, stop, idle_timeout::sample_interval,
+                          [&] { return stop.stop_requested(); }))
       return;
   auto text = fmt::format("the run has ended, but its actors did not shut down "
                           "within {} s; forcing exit\n",

@@ -13,20 +13,14 @@
 namespace caps {
 
 /// Forces the process to exit if teardown after a run takes too long, typically
-/// because an actor system waits for threads or connections. Declare it before
-/// the objects it guards, so that it is destroyed last.
+/// because an actor system waits for threads or connections. Destroying the
+/// watchdog disarms it, so declare it before the objects that it guards.
 class shutdown_watchdog {
 public:
   /// @param limit maximum duration of the teardown. After a successful run,
   ///   only its idle time counts; see `idle_timeout`.
   explicit shutdown_watchdog(std::chrono::milliseconds limit
                              = std::chrono::seconds{10});
-
-  /// Disarms the watchdog.
-  ~shutdown_watchdog();
-
-  shutdown_watchdog(const shutdown_watchdog&) = delete;
-  shutdown_watchdog& operator=(const shutdown_watchdog&) = delete;
 
   /// Calls `f` and arms the watchdog when it returns or throws. A forced exit
   /// uses the `code` and `text` of the result, or those of the exception.
@@ -52,14 +46,13 @@ private:
   };
 
   void arm(exit_code code, const std::string& text);
-  void watch();
+  void watch(const std::stop_token& stop);
 
   std::chrono::milliseconds limit_;
   std::mutex mutex_;
-  std::condition_variable changed_;
+  std::condition_variable_any changed_;
   std::optional<pending_exit> pending_exit_;
-  bool disarmed_ = false;
-  std::thread thread_;
+  std::jthread thread_;
 };
 
 } // namespace caps
