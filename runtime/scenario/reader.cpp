@@ -649,7 +649,7 @@ bool source_map::takes_precedence(const std::string& first,
 
 std::vector<std::string> source_map::changed_in(const std::string& key) const {
   std::vector<std::string> result;
-  for (const auto& [name, at] : changes_)
+  for (const auto& [name, source] : changes_)
     if (name == key || name.starts_with(key + "."))
       result.push_back(name);
   return result;
@@ -660,7 +660,7 @@ bool source_map::overrides_key(const std::string& a,
   auto first = changes_.find(a);
   auto second = changes_.find(b);
   return first != changes_.end() && second != changes_.end()
-         && takes_precedence(first->second.file, second->second.file);
+         && takes_precedence(first->second, second->second);
 }
 
 void source_map::refuse(const std::string& key, std::string_view reason) const {

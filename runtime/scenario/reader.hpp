@@ -73,10 +73,10 @@ public:
   /// counts as neither set nor changed.
   void mark_default(std::string key) { defaults_.insert(std::move(key)); }
 
-  /// Records that a key has a non-default value.
-  void mark_changed(std::string key, std::string place, std::string file) {
+  /// Records that a key has a non-default value, which `source` sets.
+  void mark_changed(std::string key, std::string source) {
     if (!defaults_.contains(key))
-      changes_[std::move(key)] = {std::move(place), std::move(file)};
+      changes_[std::move(key)] = std::move(source);
   }
 
   /// Whether a key has a non-default value.
@@ -136,13 +136,9 @@ public:
                         const std::string& second) const;
 
 private:
-  struct change {
-    std::string place;
-    std::string file;
-  };
-
   std::map<std::string, std::string> locations_;
-  std::map<std::string, change> changes_;
+  /// The source of each non-default key; see `takes_precedence`.
+  std::map<std::string, std::string> changes_;
   std::set<std::string> defaults_;
   findings findings_;
   std::vector<std::string> files_;

@@ -451,9 +451,7 @@ private:
   template <class T>
   void put(std::string_view name, T& value, T read) {
     if (value != read)
-      locations_.mark_changed(full(name),
-                              location_of(source_.get(name)->source()),
-                              file_of(*source_.get(name)));
+      locations_.mark_changed(full(name), file_of(*source_.get(name)));
     value = std::move(read);
   }
 
