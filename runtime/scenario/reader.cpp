@@ -227,20 +227,9 @@ void resolve_evaluations(scenario& scenario, const source_map& locations) {
   every = time.count() > 0 ? run_interval::of(time) : run_interval{.count = 1};
 }
 
-/// Removes from `base` the expected SHA-256 of each file that `layer` replaces,
-/// because the new file would not match it.
-void erase_stale_digests(toml::table& base, const toml::table& layer) {
-  for (auto [name, key] : pinned_file_keys)
-    if (auto table = base[name].as_table(); table && layer[name][key])
-      table->erase(std::string{key} + "_digest");
-  if (auto table = base["protocol"].as_table();
-      table && layer["protocol"]["compressor_class"])
-    table->erase("compressor_digest");
-}
-
 /// Removes the keys of `base` whose values follow from a key that `layer` sets.
 void erase_replaced_keys(toml::table& base, const toml::table& layer) {
-  using keys = std::initializer_list<const char*>;
+  using keys = std::initializer_list<std::string_view>;
   auto erase = [&](const char* name, keys replacing, keys replaced) {
     auto is_set = [&](auto key) { return bool{layer[name][key]}; };
     if (auto table = base[name].as_table();
@@ -257,6 +246,10 @@ void erase_replaced_keys(toml::table& base, const toml::table& layer) {
     {"sync_overhead", "message_overhead", "host_rate", "compression_rates"});
   erase("compute", {"gpu"}, {"peak_tflops"});
   erase("compute", {"peak_tflops"}, {"gpu", "gpus"});
+  // A new file would not match the expected SHA-256 of the old one.
+  for (auto [name, key] : pinned_file_keys)
+    erase(name, {key}, {std::string{key} + "_digest"});
+  erase("protocol", {"compressor_class"}, {"compressor_digest"});
 }
 
 /// Returns the chain of included files, innermost first, then `content`.
@@ -589,7 +582,6 @@ loaded_scenario read_layers(std::string_view text, const std::string& origin,
       set_entries(source, layer, settings[i - file_count], locations);
     }
     erase_other_lengths(source, layer);
-    erase_stale_digests(source, layer);
     erase_replaced_keys(source, layer);
     select_python_protocol(source, layer);
     merge_tables(source, std::move(layer));
