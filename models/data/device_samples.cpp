@@ -5,23 +5,21 @@
 #include "models/data/device_samples.hpp"
 
 #include "models/data/crop_flip.hpp"
+#include "models/data/partition.hpp"
 
 #include <ATen/TensorOperators.h>
 #include <ATen/ops/arange.h>
 #include <ATen/ops/tensor.h>
 #include <ATen/ops/where.h>
+#include <c10/util/accumulate.h>
 
 #include <algorithm>
-#include <functional>
-#include <numeric>
 
 namespace caps {
 
 device_samples::device_samples(const dataset& samples, at::ScalarType type,
                                c10::Device device) {
-  std::vector<int64_t> indices(static_cast<size_t>(samples.size()));
-  std::iota(indices.begin(), indices.end(), 0);
-  auto on_host = samples.gather(indices, type);
+  auto on_host = samples.gather(all_samples(samples.size()), type);
   all_ = {on_host.input.to(device), on_host.target.to(device)};
   // Crops are padded with a black pixel's value after standardization.
   if (auto black = samples.black(); !black.empty())
@@ -29,9 +27,8 @@ device_samples::device_samples(const dataset& samples, at::ScalarType type,
 }
 
 int64_t device_samples::bytes(const dataset& samples, at::ScalarType type) {
-  auto shape = samples.shape().sample;
-  auto numbers = std::accumulate(shape.begin(), shape.end(), samples.size(),
-                                 std::multiplies<>{});
+  auto numbers
+    = samples.size() * c10::multiply_integers(samples.shape().sample);
   return numbers * static_cast<int64_t>(at::elementSize(type));
 }
 
@@ -85,8 +82,6 @@ at::Tensor device_samples::crop_and_flip(const at::Tensor& images,
     .view(images.sizes());
 }
 
-/// Each dataset has its own `device_copies`. Returns null if the dataset is too
-/// large to cache.
 const device_samples* device_copies::find(const dataset& samples,
                                           at::ScalarType type,
                                           c10::Device device) {

@@ -16,8 +16,6 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <numeric>
-#include <vector>
 
 namespace caps {
 
@@ -63,9 +61,7 @@ bool has_training_accuracy(const run_plan& plan) {
   if (data.shape().classes > 0)
     return true;
   auto tensors = probe_tensors(plan.training);
-  std::vector<int64_t> samples(
-    static_cast<size_t>(std::min<int64_t>(2, data.size())));
-  std::iota(samples.begin(), samples.end(), 0);
+  auto samples = all_samples(std::min<int64_t>(2, data.size()));
   return plan.model->gradient(tensors, {data, samples})
     .metrics.contains("accuracy");
 }

@@ -6,20 +6,12 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <numeric>
 #include <set>
 #include <utility>
 
 namespace caps {
 
 namespace {
-
-sample_set all_samples_of(const std::shared_ptr<const dataset>& data) {
-  sample_set result{data, {}};
-  result.indices.resize(data ? static_cast<size_t>(data->size()) : 0);
-  std::iota(result.indices.begin(), result.indices.end(), int64_t{0});
-  return result;
-}
 
 /// Returns one set for each training node, or none if all would be empty.
 std::vector<sample_set> sets_by_node(const data_plan& plan,
@@ -97,7 +89,8 @@ result_models plan_result(const scenario& scenario, const data_plan& samples,
       owners.insert(static_cast<node_id>(owner));
   result.owners.assign(owners.begin(), owners.end());
   result.validation.common = {samples.data.train, samples.validation_samples};
-  result.test.common = all_samples_of(samples.data.test);
+  if (const auto& test = samples.data.test)
+    result.test.common = {test, all_samples(test->size())};
   limit_test_samples(scenario, result.test.common.indices);
   if (!result.are_personal)
     return result;
