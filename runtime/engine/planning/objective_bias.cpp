@@ -99,11 +99,6 @@ std::string_view weighting_property(graph_factor factor) {
 
 } // namespace
 
-bool has_iid_shards(const run_plan& plan) {
-  return plan.scenario.partition.factory()->is_iid()
-         && plan.data.node_sizes.empty() && plan.data.clients.train.empty();
-}
-
 bool has_equal_self_weights(const mixing_matrix& mixing,
                             const exchange_schedule& exchanges,
                             int64_t local_steps) {
@@ -148,8 +143,11 @@ void check_objective(const run_plan& plan, findings& found) {
     found.note(fmt::format("biased objective on a graph that is not regular: "
                            "each node counts in proportion to its {}",
                            property));
-  // The remaining causes matter only if the nodes' data differ.
-  if (has_iid_shards(plan))
+  // The remaining causes matter only if the nodes' data differ. If all shards
+  // are random samples of one dataset, their weights hardly change the
+  // minimizer.
+  if (plan.scenario.partition.factory()->is_iid()
+      && plan.data.node_sizes.empty() && plan.data.clients.train.empty())
     return;
   if (!declared.non_iid_bias.empty())
     found.note("biased objective on non-IID data: " + declared.non_iid_bias);

@@ -8,10 +8,6 @@
 
 namespace caps {
 
-/// Whether all shards are random samples of one dataset. The weights of the
-/// nodes then hardly change the minimizer.
-bool has_iid_shards(const run_plan& plan);
-
 /// Whether all nodes give their own model the same mixing weight in a round of
 /// `exchanges`; see `exchange_plan::has_equal_self_weights`. If not, peers
 /// correct the bias that mixing then adds to the model's buffers.
