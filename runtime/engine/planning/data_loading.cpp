@@ -126,6 +126,12 @@ int64_t batches_per_pass(const scenario& scenario, const data_plan& samples,
   return planned_sampler(scenario, samples, options, node).steps_per_epoch();
 }
 
+int64_t steps_in_pass(const scenario& scenario, const data_plan& samples,
+                      const training_length& length, int64_t node) {
+  auto batches = batches_per_pass(scenario, samples, length.sampling, node);
+  return (batches - 1) / length.accumulation_steps + 1;
+}
+
 std::optional<int64_t> find_single_sample_batch(const scenario& scenario,
                                                 const data_plan& samples,
                                                 const sampler_options& options,

@@ -38,6 +38,10 @@ std::optional<pass_size> longest_pass(const run_plan& plan);
 int64_t batches_per_pass(const scenario& scenario, const data_plan& samples,
                          const sampler_options& options, int64_t node);
 
+/// Like `batches_per_pass`, in optimizer steps.
+int64_t steps_in_pass(const scenario& scenario, const data_plan& samples,
+                      const training_length& length, int64_t node);
+
 /// Returns the index of the first mini-batch with one sample in a training
 /// node's first pass. Private data counts as a plain dataset.
 /// @pre the data is not a stream

@@ -17,14 +17,10 @@ namespace {
 
 /// Expected local steps of all clients in a federated run.
 double steps_of_clients(const run_plan& plan, const federated_rounds& rounds) {
-  const auto& training = plan.training;
   double sum = 0;
-  for (int64_t node = 0; node < plan.scenario.nodes; ++node) {
-    auto batches
-      = batches_per_pass(plan.scenario, plan, training.sampling, node);
-    sum += static_cast<double>(
-      rounds.local_steps_of((batches - 1) / training.accumulation_steps + 1));
-  }
+  for (int64_t node = 0; node < plan.scenario.nodes; ++node)
+    sum += static_cast<double>(rounds.local_steps_of(
+      steps_in_pass(plan.scenario, plan, plan.training, node)));
   auto clients = plan.scenario.nodes;
   return sum / static_cast<double>(clients)
          * static_cast<double>(rounds.uploads_of(clients))

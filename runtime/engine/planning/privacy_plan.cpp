@@ -135,8 +135,7 @@ void check_disjoint_shards(const run_plan& plan, const source_map& locations) {
 node_mechanism gradient_mechanism(const scenario& scenario,
                                   const data_plan& samples,
                                   const training_length& length, node_id id) {
-  auto batches = batches_per_pass(scenario, samples, length.sampling, id);
-  auto per_pass = (batches - 1) / length.accumulation_steps + 1;
+  auto per_pass = steps_in_pass(scenario, samples, length, id);
   auto steps = static_cast<double>(length.steps_total());
   if (auto rounds = scenario.protocol.factory()->servers().rounds)
     steps *= static_cast<double>(rounds->local_steps_of(per_pass));

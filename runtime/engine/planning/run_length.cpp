@@ -205,16 +205,11 @@ int64_t period_of(const run_plan& plan) {
 }
 
 double events_per_step(const run_plan& plan) {
-  const auto& training = plan.training;
   auto nodes = plan.scenario.nodes;
   if (const auto& rounds = plan.facts.rounds) {
     // Each client of a round takes its local steps, plus one message in each
     // direction.
-    auto pass
-      = (batches_per_pass(plan.scenario, plan, training.sampling, /*node=*/0)
-         - 1)
-          / training.accumulation_steps
-        + 1;
+    auto pass = steps_in_pass(plan.scenario, plan, plan.training, /*node=*/0);
     return static_cast<double>(rounds->uploads_of(nodes))
            * static_cast<double>(rounds->local_steps_of(pass) + 2);
   }

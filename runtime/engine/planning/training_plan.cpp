@@ -25,17 +25,6 @@ namespace caps {
 
 namespace {
 
-/// Optimizer steps of one epoch over the largest shard.
-int64_t steps_per_epoch(const scenario& scenario, const data_plan& samples,
-                        const sampler_options& sampling) {
-  auto accumulation_steps = scenario.accumulation_steps;
-  int64_t result = 1; // if no node has samples
-  for (int64_t node = 0; node < std::ssize(samples.node_shards); ++node)
-    result
-      = std::max(result, batches_per_pass(scenario, samples, sampling, node));
-  return (result + accumulation_steps - 1) / accumulation_steps;
-}
-
 /// Returns the intervals at whose multiples the run evaluates. Checkpoints are
 /// written only at evaluations, so each adds one.
 std::vector<int64_t> evaluation_intervals(const scenario& scenario,
@@ -135,7 +124,10 @@ training_length plan_length(const scenario& scenario, const data_plan& samples,
                      .drop_last = scenario.drop_last,
                      .merge_single_sample
                      = !samples.layout().whole_model().buffers().empty()};
-  result.steps_per_pass = steps_per_epoch(scenario, samples, result.sampling);
+  result.steps_per_pass = 1; // if no node has samples
+  for (int64_t node = 0; node < std::ssize(samples.node_shards); ++node)
+    result.steps_per_pass = std::max(
+      result.steps_per_pass, steps_in_pass(scenario, samples, result, node));
   result.steps_per_epoch = result.steps_per_pass;
   check_step_count(scenario, result.steps_per_epoch, locations);
   for (const auto& shard : samples.node_shards)
