@@ -9,7 +9,7 @@
 
 #include <algorithm>
 #include <cmath>
-#include <functional>
+#include <ranges>
 #include <type_traits>
 
 namespace caps {
@@ -60,9 +60,9 @@ std::vector<std::string> read_client_array(const file_array& ids,
 /// file format.
 class array_factory final : public dataset_factory {
 public:
-  using reader = std::function<file_arrays(const std::string&)>;
+  using reader = file_arrays (*)(const std::string& path);
 
-  explicit array_factory(reader read) : read_(std::move(read)) {}
+  explicit array_factory(reader read) : read_(read) {}
 
   void describe(option_visitor& visitor) override {
     options_.describe(visitor);
@@ -124,9 +124,7 @@ private:
     auto load = [&](const std::string& name) {
       if (auto i = arrays.find(name); i != arrays.end())
         return i->second();
-      std::vector<std::string> names;
-      for (const auto& [known, unused] : arrays)
-        names.push_back(known);
+      auto names = std::ranges::to<std::vector>(std::views::keys(arrays));
       throw data_error(fmt::format("{}: has no array '{}'; it has {}",
                                    source.path, name,
                                    names.empty() ? "none" : join(names)));
@@ -184,9 +182,7 @@ private:
     if (!client_id_.empty())
       for (auto suffix : {"_train", "_test"})
         arrays.erase(client_id_ + suffix);
-    std::vector<std::string> skipped;
-    for (const auto& [name, load] : arrays)
-      skipped.push_back(name);
+    auto skipped = std::ranges::to<std::vector>(std::views::keys(arrays));
     if (!skipped.empty())
       data.notes.push_back(fmt::format(
         "{}: skipped {}; only x_train, y_train, x_test and y_test are read",
