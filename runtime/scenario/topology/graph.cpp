@@ -22,15 +22,6 @@ void insert(std::vector<int64_t>& sorted, int64_t node) {
     sorted.insert(i, node);
 }
 
-std::vector<int64_t> reachable(const std::vector<std::vector<int64_t>>& out) {
-  auto seen = reached_from(out, 0);
-  std::vector<int64_t> result;
-  for (size_t i = 0; i < seen.size(); ++i)
-    if (seen[i])
-      result.push_back(static_cast<int64_t>(i));
-  return result;
-}
-
 } // namespace
 
 int64_t graph::edges() const noexcept {
@@ -82,13 +73,18 @@ bool is_connected(const graph& topology) {
   if (topology.nodes() == 0)
     return true;
   // All nodes reach each other if node 0 reaches all, and all reach node 0.
-  auto all = static_cast<size_t>(topology.nodes());
-  return reachable(topology.out).size() == all
-         && (!topology.directed || reachable(topology.in()).size() == all);
+  return !std::ranges::contains(reached_from(topology.out, 0), false)
+         && (!topology.directed
+             || !std::ranges::contains(reached_from(topology.in(), 0), false));
 }
 
 std::vector<int64_t> reachable_from_first(const graph& topology) {
-  return reachable(topology.out);
+  auto seen = reached_from(topology.out, 0);
+  std::vector<int64_t> result;
+  for (size_t i = 0; i < seen.size(); ++i)
+    if (seen[i])
+      result.push_back(static_cast<int64_t>(i));
+  return result;
 }
 
 } // namespace caps
