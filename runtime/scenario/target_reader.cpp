@@ -5,6 +5,7 @@
 
 #include "runtime/scenario/target_reader.hpp"
 
+#include "messages/base/parse_number.hpp"
 #include "runtime/os/python_command.hpp"
 #include "runtime/scenario/protocol_parts.hpp"
 
@@ -15,7 +16,6 @@
 
 #include <algorithm>
 #include <bit>
-#include <charconv>
 #include <cmath>
 #include <map>
 #include <mutex>
@@ -38,13 +38,13 @@ void add_target_tensor(parameter_layout& layout, const std::string& text) {
   std::vector<int64_t> shape;
   double numel = 1;
   for (const auto& digits : extents) {
-    auto end = digits.data() + digits.size();
-    auto& extent = shape.emplace_back(0);
-    if (std::from_chars(digits.data(), end, extent).ptr != end || extent < 1)
+    auto extent = parse_number<int64_t>(digits).value_or(0);
+    if (extent < 1)
       throw input_error(
         fmt::format("target.shapes: expected a shape such as \"4096x1024\" or "
                     "\"embedding 32000x4096\", found '{}'",
                     text));
+    shape.push_back(extent);
     numel *= static_cast<double>(extent);
   }
   if (static_cast<double>(layout.numel()) + numel > target_parameters_max)
