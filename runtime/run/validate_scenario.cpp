@@ -595,7 +595,7 @@ void validate_without_code(loaded_scenario loaded,
   skipped.emplace_back("the remaining checks across tables, and the estimate");
   if (options.json)
     return print_json({{"file", options.scenario.string()},
-                       {"warnings", locations.warnings()},
+                       {"warnings", locations.found().warnings},
                        {"notes", locations.found().notes},
                        {"skipped", skipped}});
   print("# {} was checked in part, without running its code; pass --trust if "

@@ -105,10 +105,6 @@ public:
 
   const findings& found() const noexcept { return findings_; }
 
-  const std::vector<std::string>& warnings() const noexcept {
-    return findings_.warnings;
-  }
-
   /// Whether the scenario was written by a run instead of a user. That makes
   /// loading and planning stricter: such a scenario may not include files or
   /// measure its step time, and by default its code is refused.

@@ -182,11 +182,12 @@ void resolve_target(loaded_scenario& loaded) {
     frozen_parameters(target);
   });
   if (target.sequence_length > 0 && target.flops_per_token == 0)
-    throw input_error(
-      fmt::format("{}: target.sequence_length: FLOPs cannot be counted from "
-                  "target.{}; describe the model by target.config or "
-                  "target.python, or set target.flops_per_token instead",
-                  locations.location("target.sequence_length"), key));
+    locations.refuse(
+      "target.sequence_length",
+      fmt::format(
+        "FLOPs cannot be counted from target.{}; describe the model by "
+        "target.config or target.python, or set target.flops_per_token instead",
+        key));
 }
 
 target_model make_target(const target_options& options) {

@@ -18,12 +18,10 @@ void check_parts(const scenario& scenario, const task_plan& task,
   const auto& loading = task.data.train->loading();
   const auto& sizes = task.data.node_sizes;
   std::string fact;
-  auto refuse
-    = [&](const std::string& key, bool is_wrong, std::string_view reason) {
-        if (is_wrong)
-          throw input_error(fmt::format(
-            "{}: {}: {}, but {}", locations.location(key), key, fact, reason));
-      };
+  auto refuse = [&](const std::string& key, bool is_wrong,
+                    std::string_view reason) {
+    locations.refuse_if(is_wrong, key, fmt::format("{}, but {}", fact, reason));
+  };
   auto refuse_data_parallel_features = [&] {
     refuse("protocol", !protocol.runs_functions(),
            fmt::format("{} trains the whole model on each node's own data; "

@@ -77,11 +77,11 @@ void check_proxy_size(const run_plan& plan, findings& found) {
 void check_timing_only(const scenario& scenario, const task_description& model,
                        const source_map& locations) {
   auto refuse_if = [&](bool conflicts, std::string_view what) {
-    if (conflicts)
-      throw input_error(fmt::format(
-        "{}: target.timing_only: computes no gradients, but {}; set it to "
-        "false to train the proxy",
-        locations.location("target.timing_only"), what));
+    locations.refuse_if(
+      conflicts, "target.timing_only",
+      fmt::format(
+        "computes no gradients, but {}; set it to false to train the proxy",
+        what));
   };
   refuse_if(!parts_of(scenario).compression.fixed_size,
             "the sizes of the messages of protocol.compressor depend on their "
