@@ -25,7 +25,6 @@ caps_sources(recording GROUP store
   format/timeline/round_index.cpp
   format/timeline/run_timeline.cpp
   format/timeline/spans.cpp
-  store/insert_statement.cpp
   store/latest_snapshot.cpp
   store/prefix_copy.cpp
   store/recorder.cpp

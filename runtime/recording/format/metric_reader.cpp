@@ -18,6 +18,16 @@ std::string select_metrics(const std::string& filter) {
 
 } // namespace
 
+recorded_metric metric_of(query& row) {
+  return {.sequence = row.number(0),
+          .time = row.number(1),
+          .node = row.integer(2).value_or(-1),
+          .position = row.integer(3),
+          .step = row.integer(4),
+          .name = row.text(5),
+          .value = row.real(6)};
+}
+
 metric_reader::metric_reader(recording_file& file)
   : rows_(file, select_metrics("")) {}
 
@@ -43,15 +53,9 @@ metric_reader::metric_reader(recording_file& file, const std::string& name)
 std::optional<recorded_metric> metric_reader::next() {
   if (!rows_.next())
     return std::nullopt;
-  auto time
-    = std::max(rows_.number(1), cuts_.at(rows_.integer(3).value_or(-1)));
-  return recorded_metric{.sequence = rows_.number(0),
-                         .time = time,
-                         .node = rows_.integer(2).value_or(-1),
-                         .position = rows_.integer(3),
-                         .step = rows_.integer(4),
-                         .name = rows_.text(5),
-                         .value = rows_.real(6)};
+  auto result = metric_of(rows_);
+  result.time = std::max(result.time, cuts_.at(result.position.value_or(-1)));
+  return result;
 }
 
 } // namespace caps

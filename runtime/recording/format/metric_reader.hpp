@@ -28,6 +28,10 @@ struct recorded_metric {
   double seconds() const { return static_cast<double>(time) / 1e9; }
 };
 
+/// Reads a metric from a result row that starts with the columns sequence,
+/// time, node, epoch, step, name and value.
+recorded_metric metric_of(query& row);
+
 /// Reads the metric series of a recording, in the order of measurement, for the
 /// debugger, the viewer and reports. Throws like `query`.
 class metric_reader {

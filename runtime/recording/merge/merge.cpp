@@ -509,28 +509,22 @@ private:
   }
 
   void add_metrics() {
-    std::vector<metric_row> result;
+    std::vector<recorded_metric> result;
     auto ends = last_events_by_position();
     for (auto& input : streams_) {
-      query rows{input.part->file,
-                 "SELECT time, node, epoch, step, name, value FROM "
-                 "metric ORDER BY id"};
+      query rows{input.part->file, "SELECT sequence, time, node, epoch, step, "
+                                   "name, value FROM metric ORDER BY id"};
       while (rows.next()) {
-        metric_row metric{0,
-                          rows.number(0),
-                          rows.node(1),
-                          rows.integer(2),
-                          rows.integer(3),
-                          rows.text(4),
-                          rows.real(5)};
+        auto metric = metric_of(rows);
         auto end = ends.find(metric.position.value_or(0));
-        metric.sequence = end != ends.end()
-                            ? end->second
-                            : events_until(metric.node, metric.time);
+        metric.sequence
+          = end != ends.end()
+              ? end->second
+              : events_until(static_cast<node_id>(metric.node), metric.time);
         result.push_back(std::move(metric));
       }
     }
-    std::ranges::stable_sort(result, {}, &metric_row::sequence);
+    std::ranges::stable_sort(result, {}, &recorded_metric::sequence);
     for (const auto& row : result)
       writer_.add(row);
     writer_.commit();

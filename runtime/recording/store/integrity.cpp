@@ -325,8 +325,7 @@ private:
   /// @param count incremented for each intact row
   /// @param sealed the checksum of the table's last row, according to the last
   ///   seal
-  /// @param read reads a row's columns after the id and returns its checksum,
-  ///   chained to the previous row's
+  /// @param read reads a row's columns after the id, and adds them to a digest
   template <class F>
   void check_table(size_t place, const char* table, const char* sql,
                    bool numbered, int64_t& count, int64_t sealed, F read) {
@@ -337,7 +336,9 @@ private:
       auto id = row.integer();
       if (numbered && id != count + 1)
         fail("{} {}: row is missing", table, count + 1);
-      before = read(id, row, before);
+      row_digest digest{before};
+      read(id, row, digest);
+      before = digest.result();
       if (row.integer() != signed_bits(before))
         fail("{} {}: checksum mismatch", table, id);
       ++count;
@@ -354,16 +355,11 @@ private:
                 "SELECT id, sequence, time, node, epoch, step, name, value, "
                 "chain FROM metric ORDER BY id",
                 /*numbered=*/true, result_.metrics, seals_.back().metrics,
-                [](int64_t, typed_columns& row, uint64_t before) {
-                  metric_row metric;
-                  metric.sequence = row.integer();
-                  metric.time = row.integer();
-                  metric.node = row.node();
-                  metric.position = row.integer_or_null();
-                  metric.step = row.integer_or_null();
-                  metric.name = row.text();
-                  metric.value = row.real_or_null();
-                  return chain(metric, before);
+                [](int64_t, typed_columns& row, row_digest& digest) {
+                  digest.add(row.integer()).add(row.integer());
+                  digest.add(int64_t{row.node()});
+                  digest.add(row.integer_or_null()).add(row.integer_or_null());
+                  digest.add(row.text()).add(row.real_or_null());
                 });
   }
 
@@ -372,17 +368,13 @@ private:
                 "SELECT id, sequence, time, node, kind, text, chain FROM note "
                 "ORDER BY id",
                 /*numbered=*/true, result_.notes, seals_.back().notes,
-                [&](int64_t id, typed_columns& row, uint64_t before) {
-                  note_row note;
-                  note.sequence = row.integer();
-                  note.time = row.integer();
-                  note.node = row.node();
+                [&](int64_t id, typed_columns& row, row_digest& digest) {
+                  digest.add(row.integer()).add(row.integer());
+                  digest.add(int64_t{row.node()});
                   auto kind = row.text();
-                  note.failure = kind == "failure";
-                  if (!note.failure && kind != "note")
+                  if (kind != "failure" && kind != "note")
                     fail("note {}: unknown kind '{}'", id, kind);
-                  note.text = row.text();
-                  return chain(note, before);
+                  digest.add(kind, row.text());
                 });
   }
 
@@ -391,15 +383,13 @@ private:
                 "SELECT id, sequence, node, step, epoch, kind, encoding, "
                 "bytes, checksum FROM snapshot ORDER BY id",
                 /*numbered=*/true, result_.snapshots, seals_.back().snapshots,
-                [](int64_t, typed_columns& row, uint64_t before) {
-                  row_digest digest{before};
+                [](int64_t, typed_columns& row, row_digest& digest) {
                   // The four integer columns, then the three text or blob
                   // columns.
                   for (int i = 0; i < 4; ++i)
                     digest.add(row.integer());
                   for (int i = 0; i < 3; ++i)
-                    digest.add(std::string_view{row.text()});
-                  return digest.result();
+                    digest.add(row.text());
                 });
   }
 
@@ -408,11 +398,9 @@ private:
                 "SELECT sequence, node, bytes, checksum FROM payload ORDER BY "
                 "sequence",
                 /*numbered=*/false, result_.payloads, seals_.back().payloads,
-                [](int64_t sequence, typed_columns& row, uint64_t before) {
-                  row_digest digest{before};
+                [](int64_t sequence, typed_columns& row, row_digest& digest) {
                   digest.add(sequence).add(row.integer());
-                  digest.add(std::string_view{row.text()});
-                  return digest.result();
+                  digest.add(row.text());
                 });
   }
 

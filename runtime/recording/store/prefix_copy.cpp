@@ -31,9 +31,7 @@ void copy_metrics(recording_file& original, int64_t last,
              "FROM metric WHERE sequence <= ? AND id <= ? ORDER BY id"};
   rows.bind(last).bind(original.readable().metrics);
   while (rows.next())
-    copy.add(metric_row{rows.number(0), rows.number(1), rows.node(2),
-                        rows.integer(3), rows.integer(4), rows.text(5),
-                        rows.real(6)});
+    copy.add(metric_of(rows));
 }
 
 void copy_notes(recording_file& original, int64_t last,

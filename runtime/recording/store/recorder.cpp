@@ -424,7 +424,7 @@ void recorder::write(row_list<item> batch) {
 void recorder::write(item& entry) {
   if (auto event = std::get_if<full_event>(&entry))
     write_in_order(*event);
-  else if (auto metric = std::get_if<metric_row>(&entry))
+  else if (auto metric = std::get_if<recorded_metric>(&entry))
     writer_->add(*metric);
   else if (auto note = std::get_if<note_row>(&entry))
     writer_->add(*note);
@@ -547,7 +547,7 @@ void recorder::put(const std::string& name, std::optional<double> value,
 
 /// Whether the copy of the original recording already has this metric. A
 /// resumed run first reports its earlier metrics again.
-bool recorder::is_copied(const metric_row& metric) const {
+bool recorder::is_copied(const recorded_metric& metric) const {
   // Membership views of an asynchronous run have no step, so their "members"
   // rows cannot be looked up by key.
   return copied_ && metric.name != "members"
@@ -556,7 +556,7 @@ bool recorder::is_copied(const metric_row& metric) const {
            : in_copied_prefix_;
 }
 
-void recorder::put_metric(metric_row metric) {
+void recorder::put_metric(recorded_metric metric) {
   {
     std::lock_guard lock{mutex_};
     if (is_copied(metric))

@@ -148,20 +148,21 @@ private:
   };
 
   /// Name, node, epoch and step.
-  using metric_key = std::tuple<std::string, node_id, std::optional<int64_t>,
+  using metric_key = std::tuple<std::string, int64_t, std::optional<int64_t>,
                                 std::optional<int64_t>>;
 
-  using item = std::variant<full_event, metric_row, note_row, run_snapshot>;
+  using item
+    = std::variant<full_event, recorded_metric, note_row, run_snapshot>;
 
   void copy_prefix(bool on_real_clock);
   void reopen_part();
-  bool is_copied(const metric_row& metric) const;
+  bool is_copied(const recorded_metric& metric) const;
   void log_event_begin(const event_begin& event, const event_ticket& ticket);
   /// Blocks until the queue has space for `bytes`, then reserves it. Returns
   /// false if recording has stopped.
   bool reserve_queue_space(std::unique_lock<std::mutex>& lock, size_t bytes);
   void push(item entry, size_t bytes);
-  void put_metric(metric_row metric);
+  void put_metric(recorded_metric metric);
   void record_row(const metrics_row& row);
   void record_edge(const edge_row& edge);
   void record_round(const round_row& round);

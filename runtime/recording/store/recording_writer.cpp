@@ -17,7 +17,6 @@
 #include <fmt/format.h>
 
 #include <SQLiteCpp/Exception.h>
-#include <SQLiteCpp/Statement.h>
 
 #include <algorithm>
 #include <chrono>
@@ -57,6 +56,39 @@ void remove_existing_database(const std::filesystem::path& file) {
   }
 }
 
+void bind_column(SQLite::Statement& to, int index, const auto& number) {
+  to.bind(index, number);
+}
+
+void bind_column(SQLite::Statement& to, int index, const std::string& text) {
+  to.bindNoCopy(index, text);
+}
+
+void bind_column(SQLite::Statement& to, int index,
+                 std::span<const std::byte> blob) {
+  // A null pointer would bind NULL instead of an empty blob.
+  to.bindNoCopy(index,
+                blob.empty() ? "" : static_cast<const void*>(blob.data()),
+                static_cast<int>(blob.size()));
+}
+
+template <class T>
+void bind_column(SQLite::Statement& to, int index,
+                 const std::optional<T>& value) {
+  if (value)
+    to.bind(index, *value);
+  else
+    to.bind(index); // NULL
+}
+
+/// Executes `statement` with one parameter per column, and resets it for reuse.
+void execute_with(SQLite::Statement& statement, const auto&... columns) {
+  int index = 0;
+  (bind_column(statement, ++index, columns), ...);
+  statement.exec();
+  statement.reset();
+}
+
 } // namespace
 
 template <class F>
@@ -66,6 +98,16 @@ void recording_writer::guarded(F f) {
   } catch (const SQLite::Exception& e) {
     throw error(fmt::format("cannot write {}: {}", file_.string(), e.what()));
   }
+}
+
+void recording_writer::append(chained_table& table, const auto&... columns) {
+  // The digest holds a copy of the columns. As a temporary, it frees that copy
+  // before SQLite makes its own.
+  table.chain = row_digest{table.chain}.add(columns...).result();
+  guarded([&] {
+    open_transaction();
+    execute_with(*table.insert, columns..., signed_bits(table.chain));
+  });
 }
 
 recording_writer::recording_writer(std::filesystem::path file,
@@ -121,10 +163,8 @@ void recording_writer::open() {
 void recording_writer::read_metadata() {
   open_transaction();
   // Remove the keys that mark a finished run. `finish` writes them again.
-  for (auto key : {"ended", "events", "chain", "snapshots_left_out"})
-    (insert_statement{*database_, "DELETE FROM meta WHERE key = ?"}
-     << std::string{key})
-      .put();
+  database_->exec("DELETE FROM meta WHERE key IN ('ended', 'events', 'chain', "
+                  "'snapshots_left_out')");
   SQLite::Statement meta{*database_, "SELECT key, value FROM meta"};
   while (meta.executeStep())
     metadata_.meta[meta.getColumn(0)] = meta.getColumn(1).getString();
@@ -150,13 +190,13 @@ void recording_writer::read_last_seal() {
   auto digest
     = [&](int column) { return static_cast<uint64_t>(number(column)); };
   events_ = number(0);
-  event_chain_ = digest(1);
-  metric_chain_ = digest(2);
-  note_chain_ = digest(3);
-  snapshot_chain_ = digest(4);
-  payload_chain_ = digest(5);
+  event_table_.chain = digest(1);
+  metric_table_.chain = digest(2);
+  note_table_.chain = digest(3);
+  snapshot_table_.chain = digest(4);
+  payload_table_.chain = digest(5);
   rows_ = number(6);
-  seal_chain_ = digest(7);
+  seal_table_.chain = digest(7);
   snapshots_ = number(8);
   std::error_code unknown;
   bytes_ = std::filesystem::file_size(file_, unknown);
@@ -167,30 +207,34 @@ void recording_writer::create_tables() {
   for (const auto& table : recording_tables())
     database_->exec(std::string{table.definition});
   put_metadata(metadata_.meta);
-  insert_statement put{*database_, "INSERT INTO node VALUES(?, ?, ?, ?)"};
+  SQLite::Statement insert{*database_, "INSERT INTO node VALUES(?, ?, ?, ?)"};
   for (const auto& node : metadata_.nodes)
-    (put << int64_t{node.id} << node.role << node.name << node.neighbors).put();
+    execute_with(insert, node.id, node.role, node.name, node.neighbors);
   prepare();
   seal();
 }
 
 void recording_writer::prepare() {
-  put_event_.emplace(*database_, "INSERT INTO event VALUES(?, ?, ?, ?, ?, ?, "
-                                 "?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)");
-  put_metric_.emplace(*database_, "INSERT INTO metric VALUES(NULL, ?, ?, ?, ?, "
-                                  "?, ?, ?, ?)");
-  put_note_.emplace(*database_,
-                    "INSERT INTO note VALUES(NULL, ?, ?, ?, ?, ?, ?)");
-  put_snapshot_.emplace(*database_, "INSERT INTO snapshot VALUES(NULL, ?, ?, "
-                                    "?, ?, ?, ?, ?, ?)");
-  put_payload_.emplace(*database_, "INSERT INTO payload VALUES(?, ?, ?, ?)");
+  event_table_.insert.emplace(*database_,
+                              "INSERT INTO event VALUES(?, ?, ?, ?, ?, ?, "
+                              "?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)");
+  metric_table_.insert.emplace(
+    *database_, "INSERT INTO metric VALUES(NULL, ?, ?, ?, ?, ?, ?, ?, ?)");
+  note_table_.insert.emplace(*database_,
+                             "INSERT INTO note VALUES(NULL, ?, ?, ?, ?, ?, ?)");
+  snapshot_table_.insert.emplace(
+    *database_, "INSERT INTO snapshot VALUES(NULL, ?, ?, ?, ?, ?, ?, ?, ?)");
+  payload_table_.insert.emplace(*database_,
+                                "INSERT INTO payload VALUES(?, ?, ?, ?)");
+  seal_table_.insert.emplace(
+    *database_, "INSERT INTO seal VALUES(NULL, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)");
 }
 
 void recording_writer::put_metadata(
   const std::map<std::string, std::string>& meta) {
-  insert_statement put{*database_, "INSERT INTO meta VALUES(?, ?)"};
+  SQLite::Statement insert{*database_, "INSERT INTO meta VALUES(?, ?)"};
   for (const auto& [key, value] : meta)
-    (put << key << value).put();
+    execute_with(insert, key, value);
 }
 
 void recording_writer::open_transaction() {
@@ -201,40 +245,30 @@ void recording_writer::open_transaction() {
 }
 
 void recording_writer::add(const event_row& event) {
+  // Unlike in `append`, the checksum does not cover all columns.
+  event_table_.chain = chain(event, event_table_.chain);
   guarded([&] {
     open_transaction();
-    event_chain_ = chain(event, event_chain_);
-    with_columns(
-      event, [&](const auto&... column) { (*put_event_ << ... << column); });
-    (*put_event_ << signed_bits(event_chain_)).put();
+    with_columns(event, [&](const auto&... columns) {
+      execute_with(*event_table_.insert, columns...,
+                   signed_bits(event_table_.chain));
+    });
   });
   walls_ = row_digest{walls_}.add(event.wall).result();
   bytes_ += event_bytes;
   ++events_;
 }
 
-void recording_writer::add(const metric_row& metric) {
-  guarded([&] {
-    open_transaction();
-    metric_chain_ = chain(metric, metric_chain_);
-    (*put_metric_ << metric.sequence << metric.time << int64_t{metric.node}
-                  << metric.position << metric.step << metric.name
-                  << metric.value << signed_bits(metric_chain_))
-      .put();
-  });
+void recording_writer::add(const recorded_metric& metric) {
+  append(metric_table_, metric.sequence, metric.time, metric.node,
+         metric.position, metric.step, metric.name, metric.value);
   bytes_ += metric_bytes + metric.name.size();
   ++rows_;
 }
 
 void recording_writer::add(const note_row& note) {
-  guarded([&] {
-    open_transaction();
-    note_chain_ = chain(note, note_chain_);
-    (*put_note_ << note.sequence << note.time << int64_t{note.node}
-                << std::string{note.failure ? "failure" : "note"} << note.text
-                << signed_bits(note_chain_))
-      .put();
-  });
+  append(note_table_, note.sequence, note.time, int64_t{note.node},
+         std::string{note.failure ? "failure" : "note"}, note.text);
   bytes_ += metric_bytes + note.text.size();
   ++rows_;
 }
@@ -244,20 +278,9 @@ void recording_writer::add(const snapshot_row& snapshot) {
     = packer_.delta_encode(++snapshots_, snapshot.node, snapshot.kind,
                            snapshot.content, snapshot.bytes, snapshot.owner);
   auto bytes = std::as_bytes(std::span{packed.bytes});
-  guarded([&] {
-    open_transaction();
-    // The digest holds a copy of the bytes. As a temporary, it frees that copy
-    // before SQLite makes its own.
-    snapshot_chain_
-      = row_digest{snapshot_chain_}
-          .add(snapshot.sequence, int64_t{snapshot.node}, snapshot.step,
-               snapshot.position, snapshot.kind, packed.encoding, bytes)
-          .result();
-    (*put_snapshot_ << snapshot.sequence << int64_t{snapshot.node}
-                    << snapshot.step << snapshot.position << snapshot.kind
-                    << packed.encoding << bytes << signed_bits(snapshot_chain_))
-      .put();
-  });
+  append(snapshot_table_, snapshot.sequence, int64_t{snapshot.node},
+         snapshot.step, snapshot.position, snapshot.kind, packed.encoding,
+         bytes);
   uncommitted_bytes_ += bytes.size();
   bytes_ += blob_bytes(bytes.size());
   ++rows_;
@@ -265,14 +288,7 @@ void recording_writer::add(const snapshot_row& snapshot) {
 
 void recording_writer::add_payload(int64_t sequence, node_id node,
                                    std::span<const std::byte> bytes) {
-  guarded([&] {
-    open_transaction();
-    payload_chain_
-      = row_digest{payload_chain_}.add(sequence, int64_t{node}, bytes).result();
-    (*put_payload_ << sequence << int64_t{node} << bytes
-                   << signed_bits(payload_chain_))
-      .put();
-  });
+  append(payload_table_, sequence, int64_t{node}, bytes);
   uncommitted_bytes_ += bytes.size();
   bytes_ += blob_bytes(bytes.size());
   ++rows_;
@@ -281,20 +297,10 @@ void recording_writer::add_payload(int64_t sequence, node_id node,
 /// Ends the transaction with a row that holds the last checksum of each table.
 /// The checksum chains alone would not reveal rows missing at a table's end.
 void recording_writer::seal() {
-  row_digest digest{seal_chain_};
-  auto number = [&](auto column) {
-    auto value = static_cast<int64_t>(column);
-    digest.add(value);
-    return value;
-  };
-  insert_statement put{*database_, "INSERT INTO seal VALUES(NULL, ?, ?, ?, ?, "
-                                   "?, ?, ?, ?, ?, ?)"};
-  put << number(events_) << number(event_chain_) << number(metric_chain_)
-      << number(note_chain_) << number(snapshot_chain_)
-      << number(payload_chain_) << number(rows_) << number(walls_)
-      << number(metadata_digest(metadata_));
-  seal_chain_ = digest.result();
-  (put << signed_bits(seal_chain_)).put();
+  append(seal_table_, events_, signed_bits(event_table_.chain),
+         signed_bits(metric_table_.chain), signed_bits(note_table_.chain),
+         signed_bits(snapshot_table_.chain), signed_bits(payload_table_.chain),
+         rows_, signed_bits(walls_), signed_bits(metadata_digest(metadata_)));
   walls_ = 0;
   uncommitted_bytes_ = 0;
   database_->exec("COMMIT");
@@ -319,9 +325,9 @@ void recording_writer::finish(const std::map<std::string, std::string>& meta) {
     put_metadata(meta);
     metadata_.meta.insert(meta.begin(), meta.end());
     seal();
-    for (auto statement :
-         {&put_event_, &put_metric_, &put_note_, &put_snapshot_, &put_payload_})
-      statement->reset();
+    for (auto table : {&event_table_, &metric_table_, &note_table_,
+                       &snapshot_table_, &payload_table_, &seal_table_})
+      table->insert.reset();
     if (uses_wal_)
       leave_wal_mode();
     database_.reset();

@@ -1,11 +1,12 @@
 #pragma once
 
 #include "messages/fwd.hpp"
-#include "runtime/recording/store/insert_statement.hpp"
+#include "runtime/recording/format/metric_reader.hpp"
 #include "runtime/recording/store/rows.hpp"
 #include "runtime/recording/store/snapshot_encoder.hpp"
 
 #include <SQLiteCpp/Database.h>
+#include <SQLiteCpp/Statement.h>
 
 #include <cstddef>
 #include <cstdint>
@@ -63,7 +64,7 @@ public:
   /// Appends an event. Events must be added in sequence order.
   void add(const event_row& event);
 
-  void add(const metric_row& metric);
+  void add(const recorded_metric& metric);
 
   void add(const note_row& note);
 
@@ -102,11 +103,20 @@ public:
 
   int64_t events() const noexcept { return events_; }
 
-  uint64_t last_chain() const noexcept { return event_chain_; }
+  uint64_t last_chain() const noexcept { return event_table_.chain; }
 
 private:
+  /// A table whose rows end with a checksum that covers the previous row's.
+  struct chained_table {
+    std::optional<SQLite::Statement> insert;
+    /// The checksum of the last row.
+    uint64_t chain = 0;
+  };
+
   template <class F>
   void guarded(F f);
+  /// Appends a row of `columns`, followed by their checksum.
+  void append(chained_table& table, const auto&... columns);
   void open();
   void create_tables();
   void prepare();
@@ -121,11 +131,12 @@ private:
   recording_metadata metadata_;
   bool uses_wal_;
   std::optional<SQLite::Database> database_;
-  std::optional<insert_statement> put_event_;
-  std::optional<insert_statement> put_metric_;
-  std::optional<insert_statement> put_note_;
-  std::optional<insert_statement> put_snapshot_;
-  std::optional<insert_statement> put_payload_;
+  chained_table event_table_;
+  chained_table metric_table_;
+  chained_table note_table_;
+  chained_table snapshot_table_;
+  chained_table payload_table_;
+  chained_table seal_table_;
   bool in_transaction_ = false;
   size_t uncommitted_bytes_ = 0;
   size_t bytes_ = 0;
@@ -133,15 +144,9 @@ private:
   int64_t events_ = 0;
   int64_t snapshots_ = 0;
   int64_t rows_ = 0;
-  uint64_t event_chain_ = 0;
-  uint64_t metric_chain_ = 0;
-  uint64_t note_chain_ = 0;
-  uint64_t snapshot_chain_ = 0;
-  uint64_t payload_chain_ = 0;
   /// Hashes the events' wall-clock times since the last seal. They are not part
-  /// of `event_chain_`, so that equal runs have equal chains.
+  /// of the events' chain, so that equal runs have equal chains.
   uint64_t walls_ = 0;
-  uint64_t seal_chain_ = 0;
 };
 
 /// Returns the digest of the `meta` and `node` tables that `seal` rows store.

@@ -1,7 +1,7 @@
-// Converts a handled event to a row of a recording, and computes the chained
-// checksums of rows: each covers the row's columns and the previous checksum.
-// An event's checksum omits `wall`, its wall-clock time, so that two recordings
-// of the same simulation have equal checksums.
+// Converts a handled event to a row of a recording, and computes its chained
+// checksum, which covers the row's columns and the previous checksum. It omits
+// `wall`, the wall-clock time, so that two recordings of the same simulation
+// have equal checksums.
 
 #include "runtime/recording/store/rows.hpp"
 
@@ -28,20 +28,6 @@ uint64_t chain(const event_row& event, uint64_t before) {
              event.version, event.staleness, event.bytes, event.digest,
              event.state, event.node_step, event.loss, event.norm, event.cause,
              event.sent);
-  return digest.result();
-}
-
-uint64_t chain(const metric_row& metric, uint64_t before) {
-  row_digest digest{before};
-  digest.add(metric.sequence, metric.time, int64_t{metric.node},
-             metric.position, metric.step, metric.name, metric.value);
-  return digest.result();
-}
-
-uint64_t chain(const note_row& note, uint64_t before) {
-  row_digest digest{before};
-  digest.add(note.sequence, note.time, int64_t{note.node},
-             std::string_view{note.failure ? "failure" : "note"}, note.text);
   return digest.result();
 }
 

@@ -1,4 +1,4 @@
-// The rows of a recording's tables, and their checksums.
+// The rows of a recording's tables `event` and `note`.
 
 #pragma once
 
@@ -63,18 +63,6 @@ inline bool is_incomplete(const event_row& event) {
   return event.wall == 0;
 }
 
-/// A row of the table `metric`.
-struct metric_row {
-  int64_t sequence = 0;
-  int64_t time = 0;
-  node_id node = no_node;
-  /// The column `epoch`: the evaluation's epoch, step, round or interval.
-  std::optional<int64_t> position;
-  std::optional<int64_t> step;
-  std::string name;
-  std::optional<double> value;
-};
-
 /// A row of the table `note`.
 struct note_row {
   int64_t sequence = 0;
@@ -84,11 +72,9 @@ struct note_row {
   std::string text;
 };
 
-/// Returns the chained checksum of a row, computed from its columns and the
+/// Returns the chained checksum of an event, computed from its columns and the
 /// previous row's checksum `before`.
 uint64_t chain(const event_row& event, uint64_t before);
-uint64_t chain(const metric_row& metric, uint64_t before);
-uint64_t chain(const note_row& note, uint64_t before);
 
 /// Converts a completed event to a row of the `event` table.
 /// @param wall wall-clock nanoseconds since the recording began

@@ -88,8 +88,8 @@ bool cluster_status_recorder::write(const nlohmann::json& status) {
   auto add = [&](node_id node, const std::string& name,
                  const nlohmann::json& value, std::optional<int64_t> step) {
     if (value.is_number())
-      writer_.add(metric_row{0, time, node, std::nullopt, step, name,
-                             value.get<double>()});
+      writer_.add(recorded_metric{0, time, node, std::nullopt, step, name,
+                                  value.get<double>()});
   };
   for (const auto& entry : status.at("nodes")) {
     auto node = entry.at("node").get<node_id>();

@@ -47,7 +47,7 @@ TEST_CASE("resuming a real-clock run does not duplicate metrics",
     event.kind = "start";
     event.destination = 0;
     writer.add(event);
-    writer.add(metric_row{1, 0, 0, 1, 5, "bytes_sent", 7.});
+    writer.add(recorded_metric{1, 0, 0, 1, 5, "bytes_sent", 7.});
     writer.finish({{"ended", "{}"}});
   }
   recording_file original{before};
