@@ -66,9 +66,7 @@ public:
     add_payloads();
     add_notes();
     add_metrics();
-    std::map<std::string, std::string> end{
-      {"events", std::to_string(writer_.events())},
-      {"chain", std::to_string(signed_bits(writer_.last_chain()))}};
+    std::map<std::string, std::string> end;
     auto& head = *streams_.back().part;
     if (auto ended = head.file.meta("ended"); ended && head.is_head())
       end["ended"] = *ended;

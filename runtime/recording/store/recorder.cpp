@@ -376,11 +376,9 @@ void recorder::finish(const run_end& end) {
                        {"excluded_nodes", end.excluded_nodes}};
   if (has_crashed_)
     ended["crashed"] = true;
-  std::map<std::string, std::string> metadata{
-    {"ended",
-     ended.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace)},
-    {"events", std::to_string(writer_->events())},
-    {"chain", std::to_string(signed_bits(writer_->last_chain()))}};
+  std::map<std::string, std::string> metadata;
+  metadata["ended"]
+    = ended.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
   if (!options_.part.empty())
     metadata["snapshots_left_out"]
       = std::to_string(budget_.skipped_snapshots());

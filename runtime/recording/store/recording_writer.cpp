@@ -312,7 +312,9 @@ void recording_writer::commit() {
     guarded([&] { seal(); });
 }
 
-void recording_writer::finish(const std::map<std::string, std::string>& meta) {
+void recording_writer::finish(std::map<std::string, std::string> meta) {
+  meta["events"] = std::to_string(events_);
+  meta["chain"] = std::to_string(signed_bits(event_table_.chain));
   check_may_write(); // SQLite creates and removes its side files by name
   guarded([&] {
     // A disposable recording was written without syncing, so sync it at the

@@ -91,8 +91,9 @@ public:
   /// `seal`, with the row counts and the latest checksum of each table.
   void commit();
 
-  /// Commits the final metadata and makes the recording a self-contained file.
-  void finish(const std::map<std::string, std::string>& meta);
+  /// Commits the final metadata, to which it adds "events" and "chain", and
+  /// makes the recording a self-contained file.
+  void finish(std::map<std::string, std::string> meta);
 
   /// Returns the size of the snapshots and payloads in the current transaction.
   size_t uncommitted_bytes() const noexcept { return uncommitted_bytes_; }
@@ -102,8 +103,6 @@ public:
   size_t bytes() const noexcept { return bytes_; }
 
   int64_t events() const noexcept { return events_; }
-
-  uint64_t last_chain() const noexcept { return event_table_.chain; }
 
 private:
   /// A table whose rows end with a checksum that covers the previous row's.

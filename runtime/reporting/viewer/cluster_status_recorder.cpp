@@ -75,9 +75,7 @@ void cluster_status_recorder::work(const std::stop_token& stop) {
   try {
     writer_.finish({{"ended", nlohmann::json{{"code", static_cast<int>(code)},
                                              {"text", ending}}
-                                .dump()},
-                    {"events", "0"},
-                    {"chain", "0"}});
+                                .dump()}});
   } catch (const error&) {
     // The disk is full; the viewer shows the data written so far.
   }
