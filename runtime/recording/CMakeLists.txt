@@ -16,7 +16,6 @@ caps_sources(recording GROUP store
   format/recorded_rows.cpp
   format/recorded_scenario.cpp
   format/recording_file.cpp
-  format/row_digest.cpp
   format/schema.cpp
   format/stored_snapshot.cpp
   format/timeline/critical_path.cpp

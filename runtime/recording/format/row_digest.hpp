@@ -1,12 +1,14 @@
 #pragma once
 
+#include "messages/base/checksums.hpp"
+
+#include <fmt/format.h>
+
 #include <algorithm>
-#include <array>
 #include <cmath>
 #include <cstddef>
 #include <cstdint>
 #include <cstring>
-#include <memory>
 #include <optional>
 #include <span>
 #include <string_view>
@@ -19,26 +21,25 @@ namespace caps {
 /// can detect rows that were changed, removed or reordered.
 class row_digest {
 public:
-  explicit row_digest(uint64_t before) { end_ = put_words(end_, before); }
-
-  row_digest(const row_digest&) = delete;
-  row_digest& operator=(const row_digest&) = delete;
+  explicit row_digest(uint64_t before) {
+    bytes_.resize(sizeof before);
+    put_words(bytes_.data(), before);
+  }
 
   /// Appends columns: `int64_t` or `double` (either may be optional),
   /// `std::string_view`, or a byte span. Passing several columns per call is
   /// faster.
   template <class... Columns>
   [[gnu::flatten]] row_digest& add(const Columns&... columns) {
-    auto bytes = (size_max(columns) + ...);
-    if (bytes > static_cast<size_t>(limit_ - end_))
-      grow(bytes);
-    auto to = end_;
+    auto used = bytes_.size();
+    bytes_.resize(used + (size_max(columns) + ...));
+    auto to = bytes_.data() + used;
     ((to = put(to, columns)), ...);
-    end_ = to;
+    bytes_.resize(static_cast<size_t>(to - bytes_.data()));
     return *this;
   }
 
-  uint64_t result() const;
+  uint64_t result() const { return checksum({bytes_.data(), bytes_.size()}); }
 
 private:
   template <class Column>
@@ -89,15 +90,8 @@ private:
     return value && !std::isnan(*value) ? put(to, *value) : put_words(to, 'n');
   }
 
-  void grow(size_t bytes);
-
-  /// Large enough for an event row.
-  std::array<std::byte, 256> inline_buffer_;
-  /// Replaces `inline_buffer_` when that overflows.
-  std::unique_ptr<std::byte[]> heap_buffer_;
-  std::byte* begin_ = inline_buffer_.data();
-  std::byte* end_ = begin_;
-  std::byte* limit_ = begin_ + inline_buffer_.size();
+  /// An event row fits without an allocation, and `resize` writes no zeros.
+  fmt::basic_memory_buffer<std::byte, 256> bytes_;
 };
 
 } // namespace caps
