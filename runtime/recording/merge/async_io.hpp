@@ -7,9 +7,8 @@
 #include <condition_variable>
 #include <cstddef>
 #include <deque>
-#include <exception>
+#include <future>
 #include <mutex>
-#include <thread>
 #include <utility>
 #include <vector>
 
@@ -105,9 +104,6 @@ public:
   explicit prefetcher(recording_file& file);
   ~prefetcher();
 
-  prefetcher(const prefetcher&) = delete;
-  prefetcher& operator=(const prefetcher&) = delete;
-
   /// Reads the next event. Returns false at the end, after which the file may
   /// be used again. Rethrows errors from `event_reader::next`.
   bool next(event_row& event);
@@ -116,8 +112,8 @@ private:
   void read(recording_file& file);
 
   row_queue<event_row> rows_;
-  std::exception_ptr failure_;
-  std::thread thread_;
+  /// Declared last, because its destructor waits for the thread.
+  std::future<void> reading_;
 };
 
 /// Writes events to a recording on a background thread. Needs exclusive use of
@@ -126,9 +122,6 @@ class async_writer {
 public:
   explicit async_writer(recording_writer& writer);
   ~async_writer();
-
-  async_writer(const async_writer&) = delete;
-  async_writer& operator=(const async_writer&) = delete;
 
   /// Queues an event. Rethrows any error that `recording_writer::add` raised
   /// for an earlier event.
@@ -141,8 +134,8 @@ private:
   void write(recording_writer& writer);
 
   row_queue<event_row> rows_;
-  std::exception_ptr failure_;
-  std::thread thread_;
+  /// Declared last, because its destructor waits for the thread.
+  std::future<void> writing_;
 };
 
 } // namespace caps
