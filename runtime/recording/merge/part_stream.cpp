@@ -16,25 +16,6 @@
 
 namespace caps {
 
-namespace {
-
-std::string placement_text(const part_stream_list& parts) {
-  auto result = nlohmann::json::array();
-  for (const auto& stream : parts)
-    if (!stream.part->is_head())
-      result.push_back(stream.part->nodes);
-  return result.dump();
-}
-
-int64_t clock_uncertainty(const part_stream_list& parts) {
-  double result = 0;
-  for (const auto& stream : parts)
-    result = std::max(result, stream.clock.uncertainty);
-  return std::llround(result);
-}
-
-} // namespace
-
 part_stream_list
 open_part_streams(const std::vector<std::filesystem::path>& files,
                   merge_report& report) {
@@ -62,8 +43,15 @@ recording_metadata merged_metadata(const part_stream_list& parts) {
   for (auto key : part_meta_keys)
     result.meta.erase(key);
   result.meta["processes"] = std::to_string(parts.front().part->processes);
-  result.meta["placement"] = placement_text(parts);
-  result.meta["clock_uncertainty"] = std::to_string(clock_uncertainty(parts));
+  auto placement = nlohmann::json::array();
+  double uncertainty = 0;
+  for (const auto& stream : parts) {
+    if (!stream.part->is_head())
+      placement.push_back(stream.part->nodes);
+    uncertainty = std::max(uncertainty, stream.clock.uncertainty);
+  }
+  result.meta["placement"] = placement.dump();
+  result.meta["clock_uncertainty"] = std::to_string(std::llround(uncertainty));
   // The head records no events, so use the level of a node process.
   auto& first = *parts.front().part;
   result.meta["level"]
