@@ -132,16 +132,16 @@ struct event_end {
   int64_t node_step = 0;
   /// The node's updates since the version that the message refers to; 0 if the
   /// sender was ahead.
-  std::optional<int64_t> staleness;
+  std::optional<int64_t> staleness{};
   /// Loss of the batch that was computed here or came with the message.
-  std::optional<double> loss;
+  std::optional<double> loss{};
   /// Norm and digest of the gradient that was computed.
-  std::optional<double> norm;
-  std::optional<uint64_t> digest;
+  std::optional<double> norm{};
+  std::optional<uint64_t> digest{};
   /// Digest of the parameters, if they were replaced.
-  std::optional<uint64_t> state;
+  std::optional<uint64_t> state{};
   /// Set when a snapshot is due.
-  std::optional<parameter_snapshot> snapshot;
+  std::optional<parameter_snapshot> snapshot{};
 };
 
 /// `saved_node::view` of a node that is offline, finished or not started.

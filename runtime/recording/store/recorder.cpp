@@ -147,10 +147,7 @@ void recorder::copy_prefix(bool on_real_clock) {
   first_time_ = virtual_start.count();
   last_time_ = copied.last.time;
   cadence_.resume_from(copied);
-  budget_.admit_run_snapshots(copied.state_bytes);
-  for (auto [node, step] : copied.last_steps)
-    budget_.mark_snapshot_stored(node, step);
-  budget_.set_skipped_snapshots(copied.snapshots_left_out);
+  budget_.resume_from(copied);
   in_copied_prefix_ = true;
   needs_time_rebase_ = on_real_clock;
   if (options_.original->meta("clock") != "real")
@@ -225,18 +222,9 @@ event_ticket recorder::begin(const event_begin& event) {
 
 void recorder::log_event_begin(const event_begin& event,
                                const event_ticket& ticket) {
-  wal_->add(row_of({ticket,
-                    event.node,
-                    event.origin,
-                    event.content,
-                    event.node_step,
-                    {},
-                    {},
-                    {},
-                    {},
-                    {},
-                    {}},
-                   0));
+  wal_->add(
+    row_of({ticket, event.node, event.origin, event.content, event.node_step},
+           /*wall=*/0));
   if (!event_kind::is_membership_event(event.origin.kind))
     return;
   auto bytes = bytes_of(event.content);

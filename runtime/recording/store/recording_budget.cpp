@@ -29,6 +29,12 @@ bool recording_budget::admit_run_snapshots(size_t bytes) {
   return run_snapshots_fit_;
 }
 
+void recording_budget::resume_from(const copied_prefix& prefix) {
+  admit_run_snapshots(prefix.state_bytes);
+  last_ = prefix.last_steps;
+  skipped_snapshots_ = prefix.snapshots_left_out;
+}
+
 void recording_budget::use(size_t bytes) {
   used_ = bytes;
   // Double the interval between snapshots whenever a quarter of the space that
@@ -53,7 +59,7 @@ bool recording_budget::admit_snapshot(node_id node, int64_t step, int64_t round,
             && (last == last_.end() || step - last->second >= steps_between_);
   }
   if (keeps)
-    mark_snapshot_stored(node, step);
+    last_[node] = step;
   else
     ++skipped_snapshots_;
   return keeps;

@@ -44,11 +44,8 @@ public:
   /// keeps only the latest run snapshot, in a file next to the recording.
   bool admit_run_snapshots(size_t bytes);
 
-  /// Registers that a snapshot of `node` was stored at `step`.
-  void mark_snapshot_stored(node_id node, int64_t step) { last_[node] = step; }
-
-  /// Restores the number of skipped snapshots when resuming.
-  void set_skipped_snapshots(int64_t n) { skipped_snapshots_ = n; }
+  /// Restores the counters from a copied recording prefix.
+  void resume_from(const copied_prefix& prefix);
 
   /// Returns the number of node snapshots skipped.
   int64_t skipped_snapshots() const noexcept { return skipped_snapshots_; }
