@@ -14,7 +14,6 @@
 #include "runtime/engine/execution/run_actors.hpp"
 #include "runtime/engine/execution/spilling.hpp"
 #include "runtime/engine/snapshots/sim_snapshotter.hpp"
-#include "runtime/recording/store/integrity.hpp"
 
 #include <caf/event_based_actor.hpp>
 #include <caf/send.hpp>
@@ -88,8 +87,7 @@ rerun::rerun(const run_plan& plan, size_t threads, rerun_inputs inputs,
   for (const auto& [id, state] : from.nodes)
     restore(id, copy_of(state));
   driver_.held().messages = from.waiting;
-  for (auto id : from.computing)
-    driver_.held().computations[id] = {};
+  driver_.held().computations = from.computations;
   driver_.seek(from.position);
 }
 
@@ -122,11 +120,10 @@ rerun::snapshot rerun::save() {
                       "a launched program cannot be saved");
   snapshot result;
   result.position = driver_.position();
-  for (const auto& [id, computation] : driver_.held().computations) {
+  result.computations = driver_.held().computations;
+  for (const auto& [id, due] : result.computations)
     if (at(id).has_failed_computation())
       throw error("cannot save a node whose computation has failed");
-    result.computing.push_back(id);
-  }
   for (auto id : spawned()) {
     state_writer writer;
     at(id).visit_state(writer);
@@ -146,19 +143,6 @@ std::optional<divergence> rerun::handle(const event_row& next) {
       respawn_node(next.destination, inherits);
   }
   return driver_.execute(next, nodes_);
-}
-
-void rerun::advance(recording_file& file, int64_t until,
-                    const std::function<void(const event_row&)>& on_event,
-                    const std::function<void(const event_row&)>& before_event) {
-  event_reader rows{file, position() + 1};
-  for (event_row event; position() < until && rows.next(event);) {
-    if (before_event)
-      before_event(event);
-    if (auto found = handle(event))
-      throw divergence_error(file.path(), *found);
-    on_event(event);
-  }
 }
 
 bool rerun::is_settled() {

@@ -8,13 +8,11 @@
 #include "models/tensor/allocation_route.hpp"
 #include "runtime/engine/execution/virtual_compute.hpp"
 #include "runtime/engine/planning/plan.hpp"
-#include "runtime/recording/format/recording_file.hpp"
 #include "runtime/recording/replay/replay_driver.hpp"
 
 #include <caf/actor_system.hpp>
 
 #include <cstdint>
-#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -48,8 +46,8 @@ public:
     /// The output of `visit_state` of the nodes that have an actor.
     std::map<node_id, tensor_file> nodes;
     std::map<in_flight_key, in_flight> waiting;
-    /// Nodes with a pending gradient computation.
-    std::vector<node_id> computing;
+    /// See `pending_deliveries::computations`.
+    std::map<node_id, int64_t> computations;
 
     /// Returns the size of the tensors, excluding messages.
     size_t size_bytes() const;
@@ -73,13 +71,6 @@ public:
   /// rerun can continue after a numerical difference, but not after an
   /// undeliverable event (`divergence::now` is empty).
   std::optional<divergence> handle(const event_row& next);
-
-  /// Executes the events of `file` up to and including `until`, and calls
-  /// `on_event` after each, and `before_event`, unless empty, before each.
-  /// @throws error if an event diverges
-  void advance(recording_file& file, int64_t until,
-               const std::function<void(const event_row&)>& on_event,
-               const std::function<void(const event_row&)>& before_event = {});
 
   /// Returns the sequence number of the last executed event, or 0 before the
   /// first.

@@ -15,6 +15,7 @@
 #include "runtime/recording/format/query.hpp"
 #include "runtime/recording/replay/job_replay.hpp"
 #include "runtime/recording/replay/recorded_plan.hpp"
+#include "runtime/recording/store/integrity.hpp"
 #include "runtime/recording/store/run_snapshot_io.hpp"
 
 #include <fmt/format.h>
@@ -381,17 +382,18 @@ void rerun_states::cache_initial_state(node_id id) {
 }
 
 void rerun_states::advance(
-  int64_t position, const std::function<void(const event_row&)>& after_event) {
-  std::vector<named_tensor> gradient;
-  auto before_event = [&](const event_row& event) {
+  int64_t position,
+  const std::function<void(const event_row&)>& after_event) try {
+  event_reader rows{file_, rerun_->position() + 1};
+  for (event_row event; rerun_->position() < position && rows.next(event);) {
     file_.guard().check();
-    cache_initial_state(event.destination);
-    gradient = event.kind == event_kind::gradient_ready
-                 ? pending_gradient(event.destination)
-                 : std::vector<named_tensor>{};
-  };
-  auto on_event = [&](const event_row& event) {
     auto id = event.destination;
+    cache_initial_state(id);
+    auto gradient = event.kind == event_kind::gradient_ready
+                      ? pending_gradient(id)
+                      : std::vector<named_tensor>{};
+    if (auto found = rerun_->handle(event))
+      throw divergence_error(file_.path(), *found);
     // Cache a state only if the event changed it. The event's row does not show
     // a change of the buffers, so compare them.
     if (event.state || event.kind == event_kind::gradient_ready
@@ -404,13 +406,10 @@ void rerun_states::advance(
       take_snapshot();
     if (after_event)
       after_event(event);
-  };
-  try {
-    rerun_->advance(file_, position, on_event, before_event);
-  } catch (const error&) {
-    restart(nullptr); // the nodes may no longer match the recording
-    throw;
   }
+} catch (const error&) {
+  restart(nullptr); // the nodes may no longer match the recording
+  throw;
 }
 
 void rerun_states::take_snapshot() {

@@ -4,6 +4,7 @@
 #include "models/tensor/state_inspector.hpp"
 #include "runtime/engine/planning/plan.hpp"
 #include "runtime/recording/format/node_states.hpp"
+#include "runtime/recording/format/recording_file.hpp"
 #include "runtime/recording/replay/rerun.hpp"
 
 #include <cstddef>
