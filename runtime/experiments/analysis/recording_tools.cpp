@@ -125,12 +125,10 @@ exit_code verify_replay(const replay_options& options,
   check_simulation_memory(plan);
   setup.end();
   stopwatch elapsed;
-  auto report
-    = options.resume_at.empty()
-        ? check_replay(file, plan, settings)
-        : check_resumed_replay(
-            file, plan, settings,
-            event_at_position(file, options.resume_at, "--resume-at"));
+  std::optional<int64_t> resume_at;
+  if (!options.resume_at.empty())
+    resume_at = event_at_position(file, options.resume_at, "--resume-at");
+  auto report = check_replay(file, plan, settings, resume_at);
   print("{}: re-executed on the {} clock in {}: {}", options.recording.string(),
         plan.scenario.clock, human_seconds(elapsed.seconds()), report.text());
   // Different CPU kernels are mentioned only if there is a mismatch to explain.

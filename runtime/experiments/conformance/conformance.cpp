@@ -662,8 +662,7 @@ private:
     auto components = registry_;
     components.policy = trust_all; // the recording is the suite's own
     auto plan = plan_of(file, components);
-    auto report = at ? check_resumed_replay(file, plan, {.threads = 1}, *at)
-                     : check_replay(file, plan, {.threads = 1});
+    auto report = check_replay(file, plan, {.threads = 1}, at);
     if (!report.first)
       return exit_code::success;
     throw error(explain_mismatch(file, plan, *report.first,

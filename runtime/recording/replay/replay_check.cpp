@@ -390,20 +390,6 @@ private:
   std::optional<rerun_inputs> inputs_;
 };
 
-void reject_part(recording_file& file) {
-  if (file.meta("part"))
-    throw input_error(
-      fmt::format("{}: is one part of a recording; combine the parts with "
-                  "'merge', and replay the result",
-                  file.path().string()));
-}
-
-replay_report with_early_end(replay_report report, recording_file& file) {
-  if (auto text = early_end_of(file); !text.empty())
-    report.remarks.push_back(std::move(text));
-  return report;
-}
-
 } // namespace
 
 std::string replay_report::text() const {
@@ -448,25 +434,28 @@ std::string replay_report::text() const {
 }
 
 replay_report check_replay(recording_file& file, const run_plan& plan,
-                           const run_settings& settings) {
-  reject_part(file);
-  auto report = is_simulation(file, plan)
+                           const run_settings& settings,
+                           std::optional<int64_t> resume_at) {
+  if (resume_at && (*resume_at < 1 || *resume_at > file.last()))
+    throw input_error(fmt::format("--resume-at {}: {} has events 1 to {}",
+                                  *resume_at, file.path().string(),
+                                  file.last()));
+  if (file.meta("part"))
+    throw input_error(
+      fmt::format("{}: is one part of a recording; combine the parts with "
+                  "'merge', and replay the result",
+                  file.path().string()));
+  auto report = !resume_at && is_simulation(file, plan)
                   ? check_by_simulation(file, plan, settings)
-                  : check_in_recorded_order(file, plan, settings, std::nullopt);
-  report.has_model = plan.facts.has_model;
-  if (!report.first)
-    run_snapshot_check{file, plan, settings}.add_to(report);
-  return with_early_end(std::move(report), file);
-}
-
-replay_report check_resumed_replay(recording_file& file, const run_plan& plan,
-                                   const run_settings& settings, int64_t at) {
-  if (at < 1 || at > file.last())
-    throw input_error(fmt::format("--resume-at {}: {} has events 1 to {}", at,
-                                  file.path().string(), file.last()));
-  reject_part(file);
-  return with_early_end(check_in_recorded_order(file, plan, settings, at),
-                        file);
+                  : check_in_recorded_order(file, plan, settings, resume_at);
+  if (!resume_at) {
+    report.has_model = plan.facts.has_model;
+    if (!report.first)
+      run_snapshot_check{file, plan, settings}.add_to(report);
+  }
+  if (auto text = early_end_of(file); !text.empty())
+    report.remarks.push_back(std::move(text));
+  return report;
 }
 
 } // namespace caps

@@ -65,16 +65,14 @@ struct replay_report {
 /// Each run snapshot is then restored, and must reproduce the events up to the
 /// next one. Snapshots that lack a node or follow a skipped event are left out.
 /// @param plan the plan of the recorded run
+/// @param resume_at if set, delivers the events in recorded order, snapshots
+///   all nodes after this event, and continues with new nodes restored from
+///   that snapshot. The recording's own run snapshots are then not checked.
 /// @throws error with `exit_code::interrupted` if canceled
 /// @throws error if a run snapshot cannot be restored
-/// @throws input_error if the file is a part
+/// @throws input_error if the file is a part, or has no event `resume_at`
 replay_report check_replay(recording_file& file, const run_plan& plan,
-                           const run_settings& settings);
-
-/// Like `check_replay` in recorded order, but snapshots all nodes after event
-/// `at` and continues with new nodes restored from that snapshot.
-/// @throws input_error if the event does not exist
-replay_report check_resumed_replay(recording_file& file, const run_plan& plan,
-                                   const run_settings& settings, int64_t at);
+                           const run_settings& settings,
+                           std::optional<int64_t> resume_at = {});
 
 } // namespace caps

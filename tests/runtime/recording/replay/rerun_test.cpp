@@ -159,13 +159,13 @@ TEST_CASE("restored nodes continue identically", "[rerun]") {
   auto plan = plan_of(file, built_in_components());
   for (auto at : {int64_t{1}, file.last() / 3, file.last() / 2,
                   file.last() / 2 + 1, file.last() - 1, file.last()}) {
-    auto report = check_resumed_replay(file, plan, {.threads = 2}, at);
+    auto report = check_replay(file, plan, {.threads = 2}, at);
     INFO("after event " << at << ": " << report.text());
     REQUIRE_FALSE(report.first);
     REQUIRE(report.events == run.outcome.events);
   }
   for (auto at : {int64_t{0}, file.last() + 1})
-    CHECK_THROWS_WITH(check_resumed_replay(file, plan, {}, at),
+    CHECK_THROWS_WITH(check_replay(file, plan, {}, at),
                       contains("has events 1 to"));
 }
 
