@@ -10,6 +10,7 @@ caps_sources(engine GROUP os
   idle_timeout.cpp
   interrupt.cpp
   jobs.cpp
+  json_channel.cpp
   json_output.cpp
   limits.cpp
   memory_meter.cpp

@@ -8,15 +8,13 @@
 
 #include "messages/base/line_wrap.hpp"
 #include "runtime/os/installed_files.hpp"
+#include "runtime/os/json_channel.hpp"
 #include "runtime/os/standard_streams.hpp"
 #include "runtime/os/subprocess.hpp"
 
 #include <boost/algorithm/string/trim.hpp>
 #include <fmt/format.h>
 
-#include <algorithm>
-#include <array>
-#include <cerrno>
 #include <cstdlib>
 #include <filesystem>
 #include <optional>
@@ -159,23 +157,12 @@ python_service::python_service(std::string command)
 }
 
 std::string python_service::ask(const std::string& request) {
-  auto check = [this](ssize_t count) {
-    if (count == 0 || (count < 0 && errno != EINTR))
-      throw error(fmt::format("the Python command {} has ended; see its "
-                              "message above",
-                              command_));
-    return static_cast<size_t>(std::max<ssize_t>(0, count));
-  };
-  auto socket = sockets_.local.get();
-  for (auto rest = request + '\n'; !rest.empty();)
-    rest.erase(0,
-               check(::send(socket, rest.data(), rest.size(), MSG_NOSIGNAL)));
-  std::string reply;
-  for (std::array<char, 256> block; !reply.ends_with('\n');)
-    reply.append(block.data(),
-                 check(::recv(socket, block.data(), block.size(), 0)));
-  reply.pop_back();
-  return reply;
+  json_channel channel{sockets_.local.get()};
+  channel.send_bytes(request + '\n');
+  if (auto reply = channel.receive())
+    return *reply;
+  throw error(fmt::format(
+    "the Python command {} has ended; see its message above", command_));
 }
 
 } // namespace caps

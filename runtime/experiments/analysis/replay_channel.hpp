@@ -1,7 +1,7 @@
 #pragma once
 
+#include "runtime/os/json_channel.hpp"
 #include "runtime/recording/debugger/session.hpp"
-#include "runtime/run/json_channel.hpp"
 
 namespace caps {
 

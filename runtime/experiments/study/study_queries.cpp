@@ -12,11 +12,11 @@
 #include "runtime/engine/planning/key_checks.hpp"
 #include "runtime/engine/planning/metric_probe.hpp"
 #include "runtime/engine/planning/plan.hpp"
+#include "runtime/os/json_channel.hpp"
 #include "runtime/os/version.hpp"
 #include "runtime/reporting/outputs/metric_format.hpp"
 #include "runtime/reporting/report/metrics_json.hpp"
 #include "runtime/reporting/report/run_reader.hpp"
-#include "runtime/run/json_channel.hpp"
 #include "runtime/scenario/reader.hpp"
 #include "runtime/scenario/writer.hpp"
 

@@ -1,7 +1,6 @@
-// A socket to the Python process that runs a study, callbacks or a replay, with
-// one JSON value per line.
+// A socket to a Python process, with one JSON value per line.
 
-#include "runtime/run/json_channel.hpp"
+#include "runtime/os/json_channel.hpp"
 
 #include <array>
 #include <cerrno>

@@ -8,18 +8,18 @@
 
 namespace caps {
 
-/// A socket to the Python process that runs a study, callbacks or a replay,
-/// with one JSON value per line. The standard streams are not used, because
-/// tasks and plugins may print to them.
+/// A socket to a Python process, such as one that runs a study, callbacks or a
+/// replay, with one JSON value per line. The standard streams are not used,
+/// because tasks and plugins may print to them.
 class json_channel {
 public:
-  /// @param descriptor an inherited stream socket, which stays open
+  /// @param descriptor a stream socket, which stays open
   explicit json_channel(int descriptor) : descriptor_(descriptor) {}
 
   /// Does nothing if the other end is closed.
   void send(const json_object& message) const;
 
-  /// Like `send`, for raw bytes whose size a message has announced.
+  /// Like `send`, for a serialized line or bytes that a message has announced.
   void send_bytes(std::string_view bytes) const;
 
   /// Waits for the next line; `nullopt` if the other end is closed.
