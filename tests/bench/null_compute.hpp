@@ -9,8 +9,10 @@ namespace caps::bench {
 /// Runs a plan on the virtual clock without computing gradients, to measure
 /// protocol and clock overhead. Gradients still take simulated time.
 /// @param events may be null
-/// @returns the number of messages and timers handled
 /// @throws error if the run fails
-int64_t run_events(const run_plan& plan, event_sink* events = nullptr);
+void run_events(const run_plan& plan, event_sink* events = nullptr);
+
+/// Calls `run_events`, and returns the number of events that the nodes handle.
+int64_t count_events(const run_plan& plan);
 
 } // namespace caps::bench

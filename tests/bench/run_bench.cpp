@@ -116,10 +116,9 @@ name = "dsgd"
 void measure_events(benchmark::State& state) {
   auto nodes = state.range(0);
   auto plan = plan_of(ring_of(nodes, 200'000 / nodes));
-  int64_t events = 0;
   for (auto _ : state)
-    events += run_events(*plan);
-  state.SetItemsProcessed(events);
+    run_events(*plan);
+  state.SetItemsProcessed(state.iterations() * count_events(*plan));
 }
 
 /// Measures event throughput with recording, including the final flush.
@@ -130,17 +129,16 @@ void measure_recorded_events(benchmark::State& state) {
   options.file = std::filesystem::temp_directory_path()
                  / fmt::format("caps_bench_{}.caps", getpid());
   options.snapshots.every = 0;
-  int64_t events = 0;
   for (auto _ : state) {
     {
       recorder recording{options, recording_metadata_of(*plan)};
-      events += run_events(*plan, &recording);
+      run_events(*plan, &recording);
     }
     state.PauseTiming();
     std::filesystem::remove(options.file);
     state.ResumeTiming();
   }
-  state.SetItemsProcessed(events);
+  state.SetItemsProcessed(state.iterations() * count_events(*plan));
 }
 
 } // namespace

@@ -98,18 +98,6 @@ run_end run_virtual(const run_plan& plan, const run_settings& settings,
                     const run_services& services,
                     const replay_hooks& hooks = {});
 
-/// Outcome of a virtual-clock run, with the number of handled messages and
-/// timers.
-struct virtual_end {
-  run_end end;
-  int64_t events = 0;
-};
-
-/// Overload with a custom compute service.
-virtual_end run_virtual(const run_plan& plan, const run_settings& settings,
-                        const run_services& services, compute_service& compute,
-                        const replay_hooks& hooks = {});
-
 /// Runs a plan on the real clock in this process.
 run_end run_real(const run_plan& plan, const run_settings& settings,
                  const run_services& services);

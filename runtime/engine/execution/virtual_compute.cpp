@@ -10,19 +10,15 @@
 
 namespace caps {
 
-void schedule_computed(compute_service::duration time,
-                       caf::scheduled_actor* self) {
-  auto& clock = self->clock();
-  clock.schedule_message(
-    clock.now() + time, caf::strong_actor_ptr{self->ctrl()},
-    caf::make_mailbox_element(nullptr, caf::make_message_id(), {},
-                              computed_message()));
-}
-
 /// Returns no completion callback, because the clock notifies the node.
 compute_service::completion virtual_compute::begin(caf::scheduled_actor* self,
                                                    const cost& step_cost) {
-  schedule_computed(step_cost.step_time + step_cost.delay, self);
+  auto& clock = self->clock();
+  clock.schedule_message(clock.now() + step_cost.step_time + step_cost.delay,
+                         caf::strong_actor_ptr{self->ctrl()},
+                         caf::make_mailbox_element(nullptr,
+                                                   caf::make_message_id(), {},
+                                                   computed_message()));
   return {};
 }
 

@@ -4,11 +4,6 @@
 
 namespace caps {
 
-/// Delivers `computed` to `self` after `time`.
-/// @pre the actor runs on the virtual clock
-void schedule_computed(compute_service::duration time,
-                       caf::scheduled_actor* self);
-
 /// Runs gradient computations under the virtual clock. A result is delivered at
 /// the simulated time given by the compute model, regardless of when the thread
 /// pool finishes it. If the pool is not done by then, the node blocks, and no

@@ -185,14 +185,9 @@ run_end run_virtual(const run_plan& plan, const run_settings& settings,
     settings.setup->begin("starting the compute threads");
   if (plan.facts.has_model)
     plan.model->reserve(settings.threads);
-  virtual_compute compute{settings.threads};
-  return run_virtual(plan, settings, services, compute, hooks).end;
-}
 
-virtual_end run_virtual(const run_plan& plan, const run_settings& settings,
-                        const run_services& services, compute_service& clock,
-                        const replay_hooks& hooks) {
   // Create the services first, because they must outlive the actors.
+  virtual_compute clock{settings.threads};
   auto spill = spill_tensors(plan);
   auto sequencer = hooks.sequencer;
   auto& compute = sequencer != nullptr ? sequencer->wrap_compute(clock) : clock;
@@ -213,7 +208,6 @@ virtual_end run_virtual(const run_plan& plan, const run_settings& settings,
   caf::actor_system system{config};
   auto& scheduler = *virtual_scheduler::of(system);
   auto& time = scheduler.clock();
-  time.now(virtual_clock::time_point{virtual_start});
 
   // Spawn the actors, with the settings and state of the snapshot if there is
   // one.
@@ -243,7 +237,6 @@ virtual_end run_virtual(const run_plan& plan, const run_settings& settings,
   snapshot_taker snapshots{states, log, environment->events};
   bool is_interrupted = false;
   bool stopping = false;
-  int64_t events = 0;
   if (settings.setup != nullptr)
     settings.setup->end();
 
@@ -271,10 +264,8 @@ virtual_end run_virtual(const run_plan& plan, const run_settings& settings,
       caf::anon_send(actors.get().coordinator, stop_training{});
     }
     // Run all ready actors before advancing the clock.
-    if (scheduler.run_one()) {
-      ++events;
+    if (scheduler.run_one())
       continue;
-    }
     // All actors are idle, so their state can be changed or saved consistently.
     if (const auto* change = last_change(plan, *environment)) {
       states.change_faults(change->rules);
@@ -300,7 +291,7 @@ virtual_end run_virtual(const run_plan& plan, const run_settings& settings,
         "check the units of step times and bandwidths, or simulate fewer steps "
         "and extrapolate"});
   }
-  return {*watch.end(), events};
+  return *watch.end();
 }
 
 } // namespace caps
