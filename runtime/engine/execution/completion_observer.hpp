@@ -76,7 +76,7 @@ private:
       return;
     try {
       if (notice_ != nullptr)
-        track_progress(event);
+        notice_->observe(event, stall_notice::clock::now());
       next_.notify(event);
     } catch (const std::exception& e) {
       check_may_write(); // the cause may be that the directory is gone
@@ -97,17 +97,6 @@ private:
              ? metrics->position > stopped_at_
              : std::holds_alternative<node_loss>(event)
                  || std::holds_alternative<traffic_sent>(event);
-  }
-
-  void track_progress(const run_event& event) {
-    auto now = stall_notice::clock::now();
-    match(
-      event,
-      [&](const step_progress& progress) {
-        notice_->record_progress(progress.node, progress.step, now);
-      },
-      [&](const node_done& x) { notice_->finish(x.node, now); },
-      [&](const metrics_row&) { notice_->record_progress(now); });
   }
 
   void finish(const run_end& end) {

@@ -18,21 +18,17 @@ stall_notice::stall_notice(node_id nodes, clock::time_point now)
     steps_[id] = 0;
 }
 
-void stall_notice::record_progress(clock::time_point now) {
+void stall_notice::observe(const run_event& event, clock::time_point now) {
+  if (auto progress = std::get_if<step_progress>(&event)) {
+    if (auto i = steps_.find(progress->node); i != steps_.end())
+      i->second = progress->step;
+  } else if (auto done = std::get_if<node_done>(&event)) {
+    steps_.erase(done->node);
+  } else if (!std::holds_alternative<metrics_row>(event)) {
+    return;
+  }
   last_progress_ = now;
   interval_ = initial_interval;
-}
-
-void stall_notice::record_progress(node_id node, int64_t step,
-                                   clock::time_point now) {
-  if (auto i = steps_.find(node); i != steps_.end())
-    i->second = step;
-  record_progress(now);
-}
-
-void stall_notice::finish(node_id node, clock::time_point now) {
-  steps_.erase(node);
-  record_progress(now);
 }
 
 std::optional<std::string> stall_notice::take(clock::time_point now) {

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "messages/types.hpp"
+#include "actors/observation/run_event.hpp"
 
 #include <chrono>
 #include <map>
@@ -21,14 +21,9 @@ public:
   /// Expects `nodes` nodes to finish.
   explicit stall_notice(node_id nodes, clock::time_point now = clock::now());
 
-  /// Records activity.
-  void record_progress(clock::time_point now);
-
-  /// Records that a node has completed `step` steps.
-  void record_progress(node_id node, int64_t step, clock::time_point now);
-
-  /// Records that a node has finished.
-  void finish(node_id node, clock::time_point now);
+  /// Restarts the idle time if `event` is a step, the end of a node's training,
+  /// or a row of metrics.
+  void observe(const run_event& event, clock::time_point now);
 
   /// Returns a notice if one is due.
   std::optional<std::string> take(clock::time_point now);

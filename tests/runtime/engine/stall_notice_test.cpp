@@ -27,8 +27,8 @@ TEST_CASE("stall notices list pending nodes, with exponential backoff",
   CHECK(notice.take(noon + 60s));
   CHECK_FALSE(notice.take(noon + 119s));
   // Any progress resets the timer.
-  notice.record_progress(1, 40, noon + 119s);
-  notice.finish(0, noon + 119s);
+  notice.observe(caps::step_progress{1, 40}, noon + 119s);
+  notice.observe(caps::node_done{0}, noon + 119s);
   CHECK_FALSE(notice.take(noon + 148s));
   CHECK(
     notice.take(noon + 149s)
@@ -38,9 +38,9 @@ TEST_CASE("stall notices list pending nodes, with exponential backoff",
 TEST_CASE("when all nodes are done a run waits for the evaluator",
           "[stall_notice]") {
   stall_notice notice{2, noon};
-  notice.finish(0, noon);
-  notice.finish(1, noon);
-  notice.record_progress(1, 40, noon); // late
+  notice.observe(caps::node_done{0}, noon);
+  notice.observe(caps::node_done{1}, noon);
+  notice.observe(caps::step_progress{1, 40}, noon); // late
   CHECK(notice.take(noon + 31s)
         == "no progress for 31 s: waiting for the evaluator");
 }
