@@ -184,15 +184,12 @@ exit_code resume_term(const std::filesystem::path& previous,
                       const run_options& options, const components& registry) {
   copy_term_directory(previous, options.out);
   resume_options resume;
-  static_cast<placement_options&>(resume) = options;
+  static_cast<execution_options&>(resume) = options;
   resume.recording = options.out;
   // Another candidate wrote the recording, so it may name other code.
   auto own = load_run(options, registry);
   auto trusting = registry;
   trusting.policy = trust_code_in(to_toml(own.scenario));
-  resume.log_level = options.log_level;
-  resume.metrics_port = options.metrics_port;
-  resume.extra_observer = options.extra_observer;
   return resume_run(resume, trusting);
 }
 

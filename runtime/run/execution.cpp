@@ -20,7 +20,7 @@
 #include "runtime/os/standard_streams.hpp"
 #include "runtime/reporting/metrics/live_status_tracker.hpp"
 #include "runtime/reporting/metrics/metrics_server.hpp"
-#include "runtime/run/reported_run.hpp"
+#include "runtime/run/external_observer.hpp"
 #include "runtime/run/resource_estimate.hpp"
 
 #include <cstdio>
@@ -78,12 +78,34 @@ void write_empty_part(const run_plan& plan,
 
 } // namespace
 
+run_settings initial_settings(const execution_options& options, bool is_head) {
+  run_settings settings;
+  settings.threads = options.thread_count();
+  settings.processes = options.processes;
+  settings.prints_devices = !options.quiet && !options.json;
+  settings.interrupted = &watch_interrupts(is_head);
+  if (options.extra_observer != nullptr)
+    settings.cancel_requested = &options.extra_observer->cancel_requested;
+  ignore_sigpipe();
+  return settings;
+}
+
+report_options report_options_from(const execution_options& options) {
+  report_options reports;
+  reports.log_level = options.log_level;
+  reports.quiet = options.quiet;
+  reports.json = options.json;
+  reports.extra_observer = options.extra_observer;
+  return reports;
+}
+
 execution::execution(const run_plan& plan, run_settings& settings,
-                     size_t processes, std::optional<hosts_file> hosts)
+                     std::optional<hosts_file> hosts)
   : plan_(plan), settings_(settings), hosts_(std::move(hosts)) {
-  settings.processes = hosts_ ? hosts_->all().size() : processes;
-  if (!hosts_) // each host checks its own memory
-    check_memory(plan, processes);
+  if (hosts_) // each host checks its own memory
+    settings.processes = hosts_->all().size();
+  else
+    check_memory(plan, settings.processes);
   settings.has_remote_hosts = hosts_.has_value();
   // In a multi-host run, each node process opens the privacy ledgers of its own
   // nodes.
@@ -92,7 +114,7 @@ execution::execution(const run_plan& plan, run_settings& settings,
   open_privacy_ledgers(plan, local_nodes, settings.resumes);
   if (hosts_) {
     check_placement(plan, *hosts_);
-  } else if (processes > 1) {
+  } else if (settings.processes > 1) {
     // Forking is safe only while this process has a single thread.
     settings.setup->without_thread(
       [&] { forkserver_ = make_fork_server(plan); });
@@ -102,8 +124,7 @@ execution::execution(const run_plan& plan, run_settings& settings,
     if (plan.training.privacy != nullptr)
       load_all_node_data(plan);
   } else {
-    for (auto& text : load_all_node_data(plan))
-      warnings_.push_back(std::move(text));
+    warnings_ = load_all_node_data(plan);
   }
 }
 

@@ -4,6 +4,7 @@
 #include "runtime/engine/execution/run.hpp"
 #include "runtime/os/heartbeat.hpp"
 #include "runtime/os/memory_meter.hpp"
+#include "runtime/run/reported_run.hpp"
 #include "runtime/run/run_options.hpp"
 
 #include <cstdint>
@@ -19,17 +20,25 @@
 
 namespace caps {
 
+/// Installs the signal handlers, and returns the settings that follow from the
+/// command line.
+run_settings initial_settings(const execution_options& options, bool is_head);
+
+/// Copies the options that concern the outputs.
+report_options report_options_from(const execution_options& options);
+
 /// Executes a plan in this process, in local processes or on hosts.
 class execution {
 public:
-  /// Checks the placement and sets `settings.processes`. Call before starting
-  /// threads, because it may fork. Both references must outlive this object.
+  /// Checks the placement; on hosts, also sets `settings.processes`. Call
+  /// before starting threads, because it may fork. Both references must outlive
+  /// this object.
   /// @param plan the complete plan. On hosts, its scenario must also state the
   ///   format and sizes of per-node data (`with_data_schema`), because the
   ///   other hosts lack the files from which the head derived them.
   /// @param hosts the hosts of a cluster run; `nullopt` for a local run
   /// @throws input_error if the nodes cannot be placed or exceed the memory
-  execution(const run_plan& plan, run_settings& settings, size_t processes,
+  execution(const run_plan& plan, run_settings& settings,
             std::optional<hosts_file> hosts);
 
   /// Warnings about the nodes' data.

@@ -4,8 +4,9 @@
 #include "runtime/run/resume_run.hpp"
 
 #include "runtime/cluster/control/launch.hpp"
+#include "runtime/cluster/hosts/cluster_head.hpp"
 #include "runtime/engine/planning/node_data.hpp"
-#include "runtime/os/interrupt.hpp"
+#include "runtime/os/directory_lock.hpp"
 #include "runtime/os/json_output.hpp"
 #include "runtime/os/setup_phase.hpp"
 #include "runtime/os/standard_streams.hpp"
@@ -21,14 +22,11 @@
 #include "runtime/reporting/outputs/output_directory.hpp"
 #include "runtime/reporting/report/run_summary.hpp"
 #include "runtime/run/execution.hpp"
-#include "runtime/run/external_observer.hpp"
 #include "runtime/run/reported_run.hpp"
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
-#include "runtime/cluster/hosts/cluster_head.hpp"
-#include "runtime/os/directory_lock.hpp"
 #include <algorithm>
 #include <optional>
 #include <vector>
@@ -178,19 +176,12 @@ exit_code resume_run(const resume_options& options,
       fmt::format("--set {}: resume can change only training.steps, "
                   "training.rounds or training.duration; use 'fork' instead",
                   other_settings.front()));
-  run_settings settings;
-  settings.threads = options.thread_count();
-  settings.prints_devices = !options.quiet && !options.json;
-  settings.interrupted = &watch_interrupts();
-  settings.cancel_requested = options.extra_observer != nullptr
-                                ? &options.extra_observer->cancel_requested
-                                : nullptr;
-  ignore_sigpipe();
+  auto settings = initial_settings(options, /*is_head=*/true);
   setup_phase setup{{settings.interrupted, !options.quiet}};
   settings.setup = &setup;
 
   // Clean up after a killed run, and find how much of its recording is intact.
-  report_options reports;
+  auto reports = report_options_from(options);
   reports.out = folder_to_resume(options.recording);
   directory_lock lock{reports.out};
   recover_results(reports.out, options.quiet || options.json);
@@ -234,7 +225,7 @@ exit_code resume_run(const resume_options& options,
     plan = with_data_schema(std::move(plan));
   settings.resumes = true;
   // Forked node processes inherit the plan, so it must be final by now.
-  execution training{plan, settings, options.processes, std::move(hosts)};
+  execution training{plan, settings, std::move(hosts)};
   reports.warnings = training.warnings();
   if (kernel_warning)
     reports.warnings.insert(reports.warnings.begin(), *kernel_warning);
@@ -271,10 +262,6 @@ exit_code resume_run(const resume_options& options,
   reports.force = true;
   reports.origin = fmt::format("from the recording {}; {};",
                                file.path().string(), resume_point);
-  reports.log_level = options.log_level;
-  reports.quiet = options.quiet;
-  reports.json = options.json;
-  reports.extra_observer = options.extra_observer;
   // The run has caught up once it has recorded the last kept event again. A
   // recording without events offers no such test, so then only a finished run
   // replaces the earlier results.

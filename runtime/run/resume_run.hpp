@@ -10,22 +10,14 @@
 
 namespace caps {
 
-struct external_observer;
-
 /// The options of the `resume` command.
-struct resume_options : placement_options {
+struct resume_options : execution_options {
   /// The run directory, or the run.caps in it.
   std::filesystem::path recording;
   /// Scenario overrides (key=value); only the run's length can be raised.
   std::vector<std::string> settings;
   /// Re-execute from the first event instead of restoring a run snapshot.
   bool from_start = false;
-  /// Verbosity of log.txt, from "trace" to "off".
-  std::string log_level = "info";
-  /// Local port of the Prometheus endpoint, on the real clock.
-  std::optional<uint16_t> metrics_port;
-  /// Receives the run's events and may cancel it; may be null.
-  external_observer* extra_observer = nullptr;
 };
 
 /// Whether resuming a run that ended with `code` could not change its outcome.

@@ -31,8 +31,18 @@ struct placement_options : scheduler_options {
   }
 };
 
+/// The options that new and resumed runs share.
+struct execution_options : placement_options {
+  /// Verbosity of log.txt, from "trace" to "off".
+  std::string log_level = "info";
+  /// Local port of the Prometheus endpoint.
+  std::optional<uint16_t> metrics_port;
+  /// Receives the run's events and may cancel it; may be null.
+  external_observer* extra_observer = nullptr;
+};
+
 /// Selects a scenario, where it runs and where its results go.
-struct run_options : placement_options {
+struct run_options : execution_options {
   std::filesystem::path scenario;
   /// Scenario overrides (key=value).
   std::vector<std::string> settings;
@@ -45,14 +55,8 @@ struct run_options : placement_options {
   std::filesystem::path out;
   /// Overwrite earlier results.
   bool force = false;
-  /// Verbosity of log.txt, from "trace" to "off".
-  std::string log_level = "info";
-  /// Local port of the Prometheus endpoint.
-  std::optional<uint16_t> metrics_port;
   /// Show the run in the browser viewer.
   bool viewer = false;
-  /// Receives the run's events and may cancel it; may be null.
-  external_observer* extra_observer = nullptr;
   /// Descriptor of a `json_channel` that receives each row of metrics.csv and
   /// answers whether to end the run; -1 for none.
   int callback_fd = -1;

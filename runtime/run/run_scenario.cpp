@@ -13,7 +13,6 @@
 #include "runtime/engine/planning/metric_probe.hpp"
 #include "runtime/engine/planning/node_data.hpp"
 #include "runtime/engine/planning/privacy_plan.hpp"
-#include "runtime/os/interrupt.hpp"
 #include "runtime/os/json_channel.hpp"
 #include "runtime/os/setup_phase.hpp"
 #include "runtime/os/standard_streams.hpp"
@@ -21,7 +20,6 @@
 #include "runtime/reporting/outputs/output_directory.hpp"
 #include "runtime/reporting/viewer/viewer.hpp"
 #include "runtime/run/execution.hpp"
-#include "runtime/run/external_observer.hpp"
 #include "runtime/run/reported_run.hpp"
 #include "runtime/scenario/access_policy.hpp"
 #include "runtime/scenario/source_files.hpp"
@@ -35,18 +33,6 @@
 namespace caps {
 
 namespace {
-
-/// Installs the signal handlers, and returns the settings that follow from the
-/// command line.
-run_settings initial_settings(const run_options& options, bool is_head) {
-  run_settings settings;
-  settings.threads = options.thread_count();
-  settings.processes = options.processes;
-  settings.prints_devices = !options.quiet && !options.json;
-  settings.interrupted = &watch_interrupts(is_head);
-  ignore_sigpipe();
-  return settings;
-}
 
 // -- the head: the process that the user started ------------------------------
 
@@ -67,20 +53,8 @@ run_plan plan_for_head(const run_options& options, const components& registry,
   return plan;
 }
 
-/// Copies the options that concern the outputs, except for their directory.
-report_options report_options_from(const run_options& options) {
-  report_options reports;
-  reports.force = options.force;
-  reports.origin = options.scenario.string();
-  reports.log_level = options.log_level;
-  reports.quiet = options.quiet;
-  reports.json = options.json;
-  reports.extra_observer = options.extra_observer;
-  return reports;
-}
-
-/// Lets the caller end a run early: a C++ caller through its observer, and a
-/// Python caller through callbacks that receive each row of metrics.csv.
+/// Lets a Python caller end a run early, through callbacks that receive each
+/// row of metrics.csv.
 class caller_control {
 public:
   /// Makes `settings` and `reports` refer to this object, which must therefore
@@ -88,8 +62,6 @@ public:
   caller_control(const run_options& options, run_settings& settings,
                  report_options& reports)
     : callbacks_(options.callback_fd) {
-    if (options.extra_observer != nullptr)
-      settings.cancel_requested = &options.extra_observer->cancel_requested;
     if (options.callback_fd < 0)
       return;
     settings.finish_requested = &finish_requested_;
@@ -123,8 +95,10 @@ exit_code run_head_process(const run_options& options,
   auto plan = plan_for_head(options, registry, setup);
 
   // Place the nodes in this process, in local processes or on hosts.
-  execution training{plan, settings, options.processes, std::move(hosts)};
+  execution training{plan, settings, std::move(hosts)};
   auto reports = report_options_from(options);
+  reports.force = options.force;
+  reports.origin = options.scenario.string();
   reports.warnings = training.warnings();
   if (!options.quiet)
     for (const auto& warning : all_warnings(plan, reports))
