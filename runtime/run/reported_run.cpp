@@ -245,17 +245,6 @@ previous_results_directory(const output_directory& results,
            : std::filesystem::path{};
 }
 
-/// Warns if the run ends before the first change in its availability trace.
-/// Later changes may be missed, because a trace is usually longer than the run.
-void watch_availability(const run_plan& plan, status_tracker& status) {
-  if (auto first_change = summarize_trace(plan).first_change)
-    status.warn_unless_reached(
-      to_seconds(*first_change),
-      fmt::format("training ended before the first change in availability.file "
-                  "at {}; check availability.unit",
-                  to_text(*first_change)));
-}
-
 /// Returns the faults of the scenario, including those that a fork has set.
 planned_faults faults_of(const run_plan& plan) {
   auto result = plan.changes ? plan.changes->faults() : planned_faults{};
@@ -265,17 +254,23 @@ planned_faults faults_of(const run_plan& plan) {
   return result;
 }
 
-/// Warns of faults that are scheduled after the end of training.
-void watch_faults(const run_plan& plan, status_tracker& status) {
-  watch_availability(plan, status);
-  if (plan.changes)
-    return; // A fork may have replaced the faults.
-  for (const auto& fault : plan.scenario.faults)
+/// Enables the warnings that depend on how the run goes.
+void watch_run(const run_plan& plan, status_tracker& status) {
+  status.expect_faults(faults_of(plan));
+  // A run may miss later changes, because a trace is usually longer than it.
+  if (auto first_change = summarize_trace(plan).first_change)
     status.warn_unless_reached(
-      to_seconds(fault.at),
-      fmt::format("[[fault]] entries at {} or later had no "
-                  "effect: training had already ended",
-                  to_text(fault.at)));
+      to_seconds(*first_change),
+      fmt::format("training ended before the first change in availability.file "
+                  "at {}; check availability.unit",
+                  to_text(*first_change)));
+  if (!plan.changes) // a fork may have replaced the faults
+    for (const auto& fault : plan.scenario.faults)
+      status.warn_unless_reached(
+        to_seconds(fault.at),
+        fmt::format("[[fault]] entries at {} or later had no "
+                    "effect: training had already ended",
+                    to_text(fault.at)));
 }
 
 /// Returns the scenario's recording options, without an output file.
@@ -450,7 +445,7 @@ resumed_step(const run_plan& plan, const std::filesystem::path& recording) try {
   query steps{file, "SELECT max(node_step) FROM event WHERE sequence <= ? AND "
                     "destination >= ?"};
   steps.bind(*position).bind(plan.result.server.value_or(0));
-  return steps.next() ? steps.integer(0).value_or(0) : 0;
+  return steps.first_integer().value_or(0);
 } catch (const error&) {
   return std::nullopt; // the run has already said why its recording failed
 }
@@ -592,8 +587,7 @@ exit_code run_and_report(const run_plan& plan, const run_settings& settings,
     all.warn(privacy->warning());
   all.add<directory_check>();
   all.add<source_writer>(results, *plan.scenario.sources);
-  all.expect_faults(faults_of(plan));
-  watch_faults(plan, all);
+  watch_run(plan, all);
 
   // Add one observer per output. They receive each event in this order.
   auto& committer = all.add<output_committer>(results, options);
