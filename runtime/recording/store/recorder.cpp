@@ -156,8 +156,8 @@ void recorder::copy_prefix(bool on_real_clock) {
   // recording does not tell which metrics it already has; see `copied_`.
   copied_.emplace();
   query metrics{*options_.original, "SELECT name, node, epoch, step FROM "
-                                    "metric WHERE sequence <= ?"};
-  metrics.bind(options_.after);
+                                    "metric WHERE sequence <= ? AND id <= ?"};
+  metrics.bind(options_.after).bind(options_.original->readable().metrics);
   while (metrics.next())
     copied_->emplace(metrics.text(0), metrics.node(1), metrics.integer(2),
                      metrics.integer(3));

@@ -129,8 +129,10 @@ std::optional<run_snapshot> run_snapshot_before(recording_file& file,
     return std::nullopt;
   // The metrics history is spread over this and all earlier run snapshots.
   query observed{file, "SELECT id FROM snapshot WHERE kind = ? AND "
-                       "sequence <= ? ORDER BY id"};
-  observed.bind(run_state_kind::observed).bind(result->position);
+                       "sequence <= ? AND id <= ? ORDER BY id"};
+  observed.bind(run_state_kind::observed)
+    .bind(result->position)
+    .bind(file.readable().snapshots);
   read_snapshot_rows(file, observed, *result);
   return result;
 }
