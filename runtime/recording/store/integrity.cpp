@@ -44,10 +44,11 @@ public:
   }
 
   node_id node() {
-    auto id = integer();
-    if (id < no_node || id > std::numeric_limits<node_id>::max())
+    auto id = row_.integer(next_);
+    if (!id || *id < no_node || *id > std::numeric_limits<node_id>::max())
       fail();
-    return static_cast<node_id>(id);
+    ++next_;
+    return static_cast<node_id>(*id);
   }
 
   std::optional<int64_t> integer_or_null() {
