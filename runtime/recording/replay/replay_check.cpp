@@ -448,11 +448,9 @@ replay_report check_replay(recording_file& file, const run_plan& plan,
   auto report = !resume_at && is_simulation(file, plan)
                   ? check_by_simulation(file, plan, settings)
                   : check_in_recorded_order(file, plan, settings, resume_at);
-  if (!resume_at) {
-    report.has_model = plan.facts.has_model;
-    if (!report.first)
-      run_snapshot_check{file, plan, settings}.add_to(report);
-  }
+  report.has_model = plan.facts.has_model;
+  if (!resume_at && !report.first)
+    run_snapshot_check{file, plan, settings}.add_to(report);
   if (auto text = early_end_of(file); !text.empty())
     report.remarks.push_back(std::move(text));
   return report;
