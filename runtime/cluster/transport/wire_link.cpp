@@ -8,6 +8,7 @@
 
 #include "messages/base/errors.hpp"
 #include "messages/error_code.hpp"
+#include "messages/message_checks.hpp"
 #include "messages/types.hpp"
 #include "runtime/os/fd_passing.hpp"
 
@@ -18,7 +19,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <cctype>
 #include <cstring>
 #include <string_view>
 #include <utility>
@@ -50,38 +50,6 @@ constexpr auto throttle_interval = std::chrono::milliseconds{2};
 
 /// Interval between clock probes.
 constexpr auto clock_probe_interval = std::chrono::seconds{1};
-
-/// Whether the serialized message, or a nested one, has a built-in CAF type
-/// such as `exit_msg`. Valid messages never do. A message starts with "@<>+"
-/// and its type name, and CAF's type names start with "@".
-bool contains_caf_internal_type(std::string_view text) {
-  constexpr std::string_view begin = "@<>";
-  constexpr size_t name_max = 256;
-  auto is_name_character = [](char c) {
-    return std::isalnum(static_cast<unsigned char>(c)) != 0
-           || std::string_view{"_+@<>:,. "}.contains(c);
-  };
-  for (auto i = text.find(begin); i != text.npos; i = text.find(begin, i + 1)) {
-    auto names = text.substr(i, name_max);
-    names = {names.begin(), std::ranges::find_if_not(names, is_name_character)};
-    if (names.size() == name_max || names.contains("+@"))
-      return true;
-  }
-  return false;
-}
-
-/// Whether nesting could overflow the stack during deserialization. Counts the
-/// type names of envelopes.
-bool nests_too_deep(std::string_view text) {
-  constexpr int nested_max = 8;
-  int count = 0;
-  for (std::string_view name :
-       {"@message", "sent_in_view", "traced_message", "protocol_message"})
-    for (auto i = text.find(name); i != text.npos && count <= nested_max;
-         i = text.find(name, i + name.size()))
-      ++count;
-  return count > nested_max;
-}
 
 } // namespace
 
@@ -484,21 +452,19 @@ bool wire_link::expect_inline_payload(const wire_entry& entry) {
 }
 
 bool wire_link::on_payloads() {
-  // Screen the raw bytes before CAF deserializes them.
-  std::string_view text{text_.data(), head_.message_bytes};
-  if (nests_too_deep(text))
-    return fail("a message that is nested too deeply");
-  if (contains_caf_internal_type(text))
-    return fail("a message with a forbidden CAF type");
   caf::message content;
   {
     out_of_band_payloads apart{payloads_};
     caf::binary_deserializer source{system_, text_.data(), head_.message_bytes};
-    if (auto problem = source(content))
+    if (auto problem = load_checked(source, content))
       return fail("a malformed message: " + describe(system_, problem));
     if (source.remaining() > 0 || content.empty())
       return fail("a malformed message: empty or followed by trailing bytes");
   }
+  // An actor could take CAF's own types, such as atoms, for a system message.
+  // Only those have a type number.
+  if (content.type(0).first != 0)
+    return fail("a message with a forbidden CAF type");
   payloads_.clear();
   if (auto sent_at = send_time();
       sent_at && !content.match_elements<flow_mark>())

@@ -124,6 +124,45 @@ TEST_CASE_METHOD(system_fixture, "messages of every kind arrive",
         == small);
 }
 
+TEST_CASE_METHOD(system_fixture, "types are checked, but not the text",
+                 "[wire_link]") {
+  auto sockets = socket_pair();
+  link_end a{system, over(sockets[0]), limits_with(2)};
+  link_end b{system, over(sockets[1]), limits_with(2)};
+  auto arrives = [&](const caf::message& content) {
+    a.send(content);
+    REQUIRE(b.wait([&] { return !b.broken.empty() || !b.arrived.empty(); }));
+    return b.broken.empty();
+  };
+  auto attach = [](caf::message value, int depth = 1) {
+    for (int i = 0; i < depth; ++i)
+      value
+        = caf::make_message(protocol_message{.body = {.attachments = {value}}});
+    return value;
+  };
+  SECTION("a log line that names types") {
+    std::string text;
+    for (int i = 0; i < 20; ++i)
+      text += "@<>+@message in caps::protocol_message ";
+    CHECK(arrives(caf::make_message(node_event{.stamp = {}, .text = text})));
+  }
+  SECTION("an attached number") {
+    CHECK(arrives(attach(caf::make_message(int64_t{1}))));
+  }
+  SECTION("an attached exit message") {
+    CHECK_FALSE(arrives(attach(caf::make_message(caf::exit_msg{}))));
+  }
+  SECTION("deep nesting") {
+    CHECK_FALSE(arrives(attach(caf::make_message(stop_training{}), 9)));
+  }
+  SECTION("system messages") {
+    CHECK_FALSE(
+      arrives(GENERATE(caf::make_message(caf::exit_msg{}),
+                       caf::make_message(caf::sys_atom_v, caf::get_atom_v,
+                                         std::string{"info"}))));
+  }
+}
+
 TEST_CASE_METHOD(system_fixture, "a message at the sender's limits arrives",
                  "[wire_link]") {
   auto sockets = socket_pair();
@@ -265,16 +304,16 @@ TEST_CASE_METHOD(system_fixture, "a malformed frame fails the link",
   } else if (description == "nested") {
     for (int i = 0; i < 1000; ++i)
       text += "@<>+@message";
-    expected = "nested too deeply";
+    expected = "malformed message";
   } else if (description == "attached") {
     for (int i = 0; i < 1000; ++i)
       text += "@<>+caps::protocol_message";
-    expected = "nested too deeply";
+    expected = "malformed message";
   } else if (description == "type") {
     // Each nesting level takes two bytes.
     text = std::string{"\0\0\x12@<>+@config_value", 21}
            + std::string(50'000, '\7');
-    expected = "forbidden CAF type";
+    expected = "malformed message";
   } else if (description == "slot") {
     head.payloads = 1;
     entry = {.bytes = 16, .slot = 2};
