@@ -1,5 +1,6 @@
-// Types and client of the HTTP API, documented in ../../README.md. Times are
-// nanoseconds of simulated or elapsed time; nodes are indices into `Run.nodes`.
+// Types and client of the HTTP API, documented in
+// runtime/docs/how_to/viewer.md. Times are nanoseconds of simulated or elapsed
+// time; nodes are indices into `Run.nodes`.
 
 export interface RunNode {
   id: number;
