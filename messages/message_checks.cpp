@@ -34,7 +34,8 @@ private:
 };
 
 /// Whether a signature such as "@<>+a+b" has only types that are safe to load.
-/// CAF's own start with "@", and some of them nest or allocate without a bound.
+/// Some of CAF's own types nest or allocate without a bound. Their names have
+/// an "@", as in "std::vector<@message>", except for "settings".
 bool has_safe_types(std::string_view signature) {
   static constexpr std::string_view safe[]
     = {"@<>",     "@atom",   "@i8",       "@i16",      "@i32", "@i64",
@@ -43,7 +44,8 @@ bool has_safe_types(std::string_view signature) {
   for (size_t begin = 0; begin < signature.size();) {
     auto end = std::min(signature.find('+', begin), signature.size());
     auto name = signature.substr(begin, end - begin);
-    if (name.starts_with('@') && !std::ranges::contains(safe, name))
+    auto is_caf_type = name.contains('@') || name == "settings";
+    if (is_caf_type && !std::ranges::contains(safe, name))
       return false;
     begin = end + 1;
   }

@@ -159,4 +159,7 @@ TEST_CASE_METHOD(types_fixture, "envelopes refuse the unbounded types of CAF",
   CHECK_FALSE(is_accepted(1, caf::make_message(1)));
   CHECK_FALSE(is_accepted(std::vector<char>{'a'}));
   CHECK_FALSE(is_accepted(caf::make_error(caf::sec::runtime_error)));
+  CHECK_FALSE(is_accepted(std::vector{caf::make_message(1)}));
+  CHECK_FALSE(is_accepted(std::vector{caf::config_value{1}}));
+  CHECK_FALSE(is_accepted(caf::settings{}));
 }

@@ -152,6 +152,10 @@ TEST_CASE_METHOD(system_fixture, "types are checked, but not the text",
   SECTION("an attached exit message") {
     CHECK_FALSE(arrives(attach(caf::make_message(caf::exit_msg{}))));
   }
+  SECTION("a list of messages, whose elements CAF would load unchecked") {
+    auto list = caf::make_message(std::vector{caf::make_message(1)});
+    CHECK_FALSE(arrives(attach(list, GENERATE(0, 1))));
+  }
   SECTION("deep nesting") {
     CHECK_FALSE(arrives(attach(caf::make_message(stop_training{}), 9)));
   }
@@ -279,9 +283,9 @@ TEST_CASE_METHOD(system_fixture, "a malformed frame fails the link",
   wire_header head;
   wire_entry entry;
   std::string expected;
-  auto bad = GENERATE("text", "magic", "payloads", "length", "memory", "slot",
-                      "payload", "nested", "attached", "type", "kept", "keep",
-                      "total", "cache");
+  auto bad
+    = GENERATE("text", "magic", "payloads", "length", "memory", "slot",
+               "payload", "type", "settings", "kept", "keep", "total", "cache");
   std::string text;
   std::string description = bad;
   if (description == "memory") {
@@ -301,19 +305,16 @@ TEST_CASE_METHOD(system_fixture, "a malformed frame fails the link",
   } else if (description == "text") {
     text = "x";
     expected = "malformed message";
-  } else if (description == "nested") {
-    for (int i = 0; i < 1000; ++i)
-      text += "@<>+@message";
-    expected = "malformed message";
-  } else if (description == "attached") {
-    for (int i = 0; i < 1000; ++i)
-      text += "@<>+caps::protocol_message";
-    expected = "malformed message";
   } else if (description == "type") {
     // Each nesting level takes two bytes.
-    text = std::string{"\0\0\x12@<>+@config_value", 21}
+    text = std::string{"\0\0\x11@<>+@config_value", 20}
            + std::string(50'000, '\7');
-    expected = "malformed message";
+    expected = "unexpected_message";
+  } else if (description == "settings") {
+    // A dictionary whose only key is empty, and has such a value.
+    text
+      = std::string{"\0\0\x0c@<>+settings\1\0", 17} + std::string(50'000, '\7');
+    expected = "unexpected_message";
   } else if (description == "slot") {
     head.payloads = 1;
     entry = {.bytes = 16, .slot = 2};
