@@ -81,12 +81,13 @@ void bind_column(SQLite::Statement& to, int index,
     to.bind(index); // NULL
 }
 
-/// Executes `statement` with one parameter per column, and resets it for reuse.
+/// Executes `statement` with one parameter per column, even if its previous
+/// execution has failed.
 void execute_with(SQLite::Statement& statement, const auto&... columns) {
+  statement.tryReset();
   int index = 0;
   (bind_column(statement, ++index, columns), ...);
   statement.exec();
-  statement.reset();
 }
 
 } // namespace
