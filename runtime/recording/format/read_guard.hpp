@@ -1,5 +1,7 @@
 #pragma once
 
+#include <cstdint> // SQLiteCpp 3.2 lacks this
+
 #include <SQLiteCpp/Database.h>
 
 #include <atomic>
