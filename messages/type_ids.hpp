@@ -5,8 +5,6 @@
 #include <caf/fwd.hpp>
 #include <caf/type_id.hpp>
 
-#include <vector>
-
 // Registers the serializable message types with CAF. Every built-in message
 // that crosses a process boundary must be listed here.
 

@@ -9,7 +9,6 @@
 #include <caf/actor_clock.hpp>
 #include <caf/send.hpp>
 
-#include <algorithm>
 #include <utility>
 
 namespace caps {

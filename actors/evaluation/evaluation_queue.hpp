@@ -11,7 +11,6 @@
 #include <map>
 #include <memory>
 #include <optional>
-#include <vector>
 
 namespace caps {
 

@@ -16,7 +16,6 @@
 #include "actors/evaluation/node_reports.hpp"
 #include "actors/node/serialized_state.hpp"
 #include "actors/observation/row_state.hpp"
-#include "messages/base/options.hpp"
 #include "models/io/state_archive.hpp"
 #include "models/tensor/state_values.hpp"
 

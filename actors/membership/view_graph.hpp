@@ -8,7 +8,6 @@
 #include "messages/membership.hpp"
 #include "models/mixing/mixing.hpp"
 
-#include <cstddef>
 #include <functional>
 #include <set>
 #include <vector>

@@ -15,7 +15,6 @@
 
 #include "messages/base/errors.hpp"
 #include "models/io/state_archive.hpp"
-#include "models/tensor/state_values.hpp"
 
 #include <fmt/format.h>
 

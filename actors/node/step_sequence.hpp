@@ -3,7 +3,6 @@
 #include "actors/node/gradient_job.hpp"
 
 #include <atomic>
-#include <chrono>
 #include <memory>
 #include <mutex>
 #include <optional>

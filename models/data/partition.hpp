@@ -6,7 +6,6 @@
 #include "models/data/dataset.hpp"
 
 #include <cstdint>
-#include <memory>
 #include <span>
 #include <vector>
 

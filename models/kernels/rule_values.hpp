@@ -2,7 +2,6 @@
 
 #include <ATen/core/Tensor.h>
 
-#include <cmath>
 #include <type_traits>
 
 /// Operand types for the rules of a fused pass (fused_pass.hpp). A rule is a

@@ -4,7 +4,6 @@
 #include "messages/base/registry.hpp"
 
 #include <functional>
-#include <memory>
 #include <string>
 #include <vector>
 

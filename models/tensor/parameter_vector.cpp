@@ -8,7 +8,6 @@
 #include "models/tensor/range_copy.hpp"
 
 #include <ATen/core/grad_mode.h>
-#include <ATen/ops/as_strided.h>
 #include <ATen/ops/cat.h>
 #include <ATen/ops/zeros_like.h>
 #include <c10/util/strides.h>

@@ -9,10 +9,7 @@
 #include "models/tensor/parameter_vector.hpp"
 
 #include <ATen/core/grad_mode.h>
-#include <ATen/ops/argmax.h>
 #include <ATen/ops/eq.h>
-#include <ATen/ops/sum.h>
-#include <ATen/ops/topk.h>
 
 #include <algorithm>
 #include <cmath>

@@ -9,10 +9,6 @@
 
 #include <ATen/CPUGeneratorImpl.h>
 #include <ATen/core/grad_mode.h>
-#include <ATen/ops/argmax.h>
-#include <ATen/ops/eq.h>
-#include <ATen/ops/sum.h>
-#include <ATen/ops/zero.h>
 
 namespace caps {
 

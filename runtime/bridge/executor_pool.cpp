@@ -6,7 +6,6 @@
 #include "runtime/bridge/executor_pool.hpp"
 
 #include "models/kernels/device/device.hpp"
-#include "models/training/task.hpp"
 
 #include <c10/util/ScopeExit.h>
 

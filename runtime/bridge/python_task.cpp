@@ -17,7 +17,6 @@
 #include <fmt/format.h>
 #include <toml++/toml.h>
 
-#include <algorithm>
 #include <mutex>
 #include <optional>
 #include <sstream>

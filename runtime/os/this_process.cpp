@@ -5,7 +5,6 @@
 #include "runtime/os/this_process.hpp"
 
 #include <algorithm>
-#include <cerrno>
 #include <csignal>
 #include <ctime>
 #include <filesystem>

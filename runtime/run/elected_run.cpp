@@ -5,7 +5,6 @@
 
 #include "runtime/run/elected_run.hpp"
 
-#include "messages/base/atomic_file.hpp"
 #include "runtime/cluster/election/leader_election.hpp"
 #include "runtime/cluster/election/run_commit.hpp"
 #include "runtime/engine/planning/privacy_plan.hpp"

@@ -10,7 +10,6 @@
 #include "models/tensor/threads.hpp"
 #include "runtime/cluster/control/host_policy.hpp"
 #include "runtime/cluster/control/launch.hpp"
-#include "runtime/cluster/control/link_config.hpp"
 #include "runtime/cluster/hosts/cluster_head.hpp"
 #include "runtime/engine/planning/node_data.hpp"
 #include "runtime/engine/planning/privacy_ledgers.hpp"

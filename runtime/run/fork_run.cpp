@@ -21,7 +21,6 @@
 #include "runtime/recording/replay/kernel_selection.hpp"
 #include "runtime/recording/replay/recorded_plan.hpp"
 #include "runtime/recording/replay/run_extension.hpp"
-#include "runtime/recording/store/integrity.hpp"
 #include "runtime/reporting/outputs/output_directory.hpp"
 #include "runtime/run/fork_outcome.hpp"
 #include "runtime/run/reported_run.hpp"

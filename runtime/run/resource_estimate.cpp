@@ -9,7 +9,6 @@
 
 #include "actors/network/network_topology.hpp"
 #include "actors/node/flow_control.hpp"
-#include "actors/node/initial_weights.hpp"
 #include "models/data/private_data.hpp"
 #include "models/tensor/memory.hpp"
 #include "models/tensor/target_model.hpp"

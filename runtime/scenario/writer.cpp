@@ -6,7 +6,6 @@
 
 #include "messages/base/errors.hpp"
 #include "messages/base/utf8.hpp"
-#include "runtime/scenario/toml_file.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

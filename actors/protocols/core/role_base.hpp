@@ -7,7 +7,6 @@
 #include "actors/protocols/core/state_list.hpp"
 
 #include <functional>
-#include <map>
 #include <optional>
 #include <string>
 #include <string_view>

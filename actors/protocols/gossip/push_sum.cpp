@@ -16,7 +16,6 @@
 #include "actors/protocols/gossip/push_sum_account.hpp"
 #include "actors/protocols/groups/neighbors/mixing.hpp"
 #include "actors/protocols/groups/neighbors/neighbor_group.hpp"
-#include "actors/protocols/groups/neighbors/neighbor_settings.hpp"
 #include "actors/protocols/presets/role_protocol.hpp"
 #include "models/rules/push_sum.hpp"
 #include "models/tensor/state_values.hpp"

@@ -8,7 +8,6 @@
 
 #include "actors/protocols/groups/neighbors/mixing.hpp"
 #include "actors/protocols/presets/flow_repair.hpp"
-#include "models/optim/update.hpp"
 
 #include <ATen/ops/empty_like.h>
 

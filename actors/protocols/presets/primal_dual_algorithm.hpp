@@ -3,8 +3,6 @@
 #include "actors/protocols/presets/peer_algorithm.hpp"
 #include "models/rules/dual_edge.hpp"
 
-#include <span>
-
 namespace caps {
 
 /// Base class of algorithms that reach consensus through one dual variable per

@@ -7,7 +7,6 @@
 
 #include <filesystem>
 #include <functional>
-#include <vector>
 
 #include <sys/types.h>
 

@@ -12,10 +12,6 @@
 
 #include <caf/actor_system_config.hpp>
 
-#include <chrono>
-#include <optional>
-#include <string>
-
 namespace caps {
 
 /// Returns the limits of each link of `process`, by peer index.

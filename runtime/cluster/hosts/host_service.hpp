@@ -9,9 +9,7 @@
 #include "messages/base/errors.hpp"
 #include <atomic>
 #include <chrono>
-#include <cstdint>
 #include <filesystem>
-#include <string>
 
 namespace caps {
 

@@ -7,7 +7,6 @@
 
 #include <chrono>
 #include <ctime>
-#include <span>
 #include <string>
 #include <string_view>
 

@@ -9,7 +9,6 @@
 #include "messages/base/errors.hpp"
 #include "messages/base/file_digest.hpp"
 #include "messages/base/files.hpp"
-#include "runtime/os/file_descriptors.hpp"
 
 #include <fmt/format.h>
 

@@ -5,7 +5,6 @@
 #include "runtime/engine/planning/plan.hpp"
 
 #include <atomic>
-#include <chrono>
 #include <filesystem>
 #include <functional>
 #include <string>

@@ -5,7 +5,6 @@
 
 #include "runtime/engine/planning/data_loading.hpp"
 
-#include "messages/base/errors.hpp"
 #include "runtime/engine/planning/key_checks.hpp"
 #include "runtime/scenario/protocol_parts.hpp"
 

@@ -9,7 +9,6 @@
 #include "actors/network/network_topology.hpp"
 #include "runtime/engine/planning/data_loading.hpp"
 #include "runtime/engine/planning/intervals.hpp"
-#include "runtime/engine/planning/loaded_task.hpp"
 #include "runtime/engine/planning/membership_plan.hpp"
 #include "runtime/engine/planning/metric_probe.hpp"
 #include "runtime/engine/planning/node_data.hpp"

@@ -5,7 +5,6 @@
 
 #include <string>
 #include <string_view>
-#include <vector>
 
 // Validation across scenario keys: finds keys that conflict or have no effect.
 

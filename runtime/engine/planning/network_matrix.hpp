@@ -7,7 +7,6 @@
 #include "runtime/scenario/network_options.hpp"
 
 #include <chrono>
-#include <string>
 
 namespace caps {
 

@@ -6,7 +6,6 @@
 
 #include "runtime/engine/planning/privacy_plan.hpp"
 
-#include "models/data/preprocessing.hpp"
 #include "models/data/published_data.hpp"
 #include "models/training/gaussian_mechanism.hpp"
 #include "runtime/engine/planning/data_loading.hpp"

@@ -4,7 +4,6 @@
 #include "runtime/engine/planning/plan.hpp"
 
 #include <optional>
-#include <string>
 
 // Estimates how the length of a run relates to its time: to predict its steps
 // and evaluations, and to extrapolate from short

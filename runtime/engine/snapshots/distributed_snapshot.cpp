@@ -11,7 +11,6 @@
 
 #include "actors/clock/virtual_clock.hpp"
 #include "messages/base/checked_arithmetic.hpp"
-#include "messages/base/errors.hpp"
 #include "models/io/state_archive.hpp"
 #include "models/tensor/state_values.hpp"
 #include "runtime/engine/snapshots/run_archive.hpp"

@@ -10,7 +10,6 @@
 #include "actors/evaluation/evaluator.hpp"
 #include "actors/network/network_injector.hpp"
 #include "actors/node/actor_object.hpp"
-#include "messages/base/errors.hpp"
 #include "models/io/state_archive.hpp"
 #include "models/tensor/state_values.hpp"
 

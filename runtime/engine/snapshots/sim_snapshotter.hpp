@@ -8,7 +8,6 @@
 #include "runtime/engine/snapshots/run_archive.hpp"
 
 #include <chrono>
-#include <map>
 #include <optional>
 #include <vector>
 

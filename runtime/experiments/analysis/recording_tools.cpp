@@ -3,7 +3,6 @@
 #include "runtime/experiments/analysis/recording_tools.hpp"
 
 #include "messages/base/line_wrap.hpp"
-#include "messages/base/options.hpp"
 #include "runtime/engine/execution/run.hpp"
 #include "runtime/experiments/analysis/replay_branches.hpp"
 #include "runtime/experiments/analysis/replay_channel.hpp"
@@ -20,9 +19,7 @@
 #include "runtime/recording/replay/recording_diff.hpp"
 #include "runtime/recording/replay/replay_check.hpp"
 #include "runtime/recording/store/integrity.hpp"
-#include "runtime/recording/store/run_snapshot_io.hpp"
 #include "runtime/reporting/outputs/console.hpp"
-#include "runtime/reporting/outputs/output_directory.hpp"
 #include "runtime/reporting/outputs/stopwatch.hpp"
 #include "runtime/reporting/report/run_summary.hpp"
 #include "runtime/run/resource_estimate.hpp"

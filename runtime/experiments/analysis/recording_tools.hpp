@@ -4,7 +4,6 @@
 #include "runtime/os/common_options.hpp"
 #include "runtime/scenario/plugin/components.hpp"
 
-#include <cstdint>
 #include <filesystem>
 #include <string>
 #include <vector>

@@ -7,7 +7,6 @@
 
 #include "actors/network/bandwidth.hpp"
 #include "messages/base/checked_arithmetic.hpp"
-#include "models/tensor/target_model.hpp"
 #include "runtime/engine/planning/compute_plan.hpp"
 #include "runtime/engine/planning/run_length.hpp"
 #include "runtime/reporting/timing/timing_run.hpp"
@@ -16,7 +15,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <cmath>
 #include <valarray>
 
 namespace caps {

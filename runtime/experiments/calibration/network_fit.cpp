@@ -4,7 +4,6 @@
 
 #include "runtime/experiments/calibration/network_fit.hpp"
 
-#include "actors/network/flow_model.hpp"
 #include "actors/network/tcp_model.hpp"
 #include "messages/base/checked_arithmetic.hpp"
 #include "runtime/experiments/calibration/nelder_mead.hpp"

@@ -11,7 +11,6 @@
 
 #include "actors/links/link_traffic.hpp"
 #include "actors/network/network_model.hpp"
-#include "actors/node/node_context.hpp"
 
 #include <algorithm>
 #include <bit>

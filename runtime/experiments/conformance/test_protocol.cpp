@@ -4,7 +4,6 @@
 
 #include "runtime/experiments/conformance/test_protocol.hpp"
 
-#include "runtime/bridge/python_protocol.hpp"
 #include "runtime/experiments/conformance/conformance.hpp"
 #include "runtime/os/json_output.hpp"
 #include "runtime/os/standard_streams.hpp"

@@ -14,7 +14,6 @@
 
 #include <cctype>
 #include <map>
-#include <utility>
 
 namespace caps {
 

@@ -10,7 +10,6 @@
 #include "messages/base/errors.hpp"
 #include "messages/types.hpp"
 #include "models/io/safetensors.hpp"
-#include "runtime/engine/execution/run.hpp"
 #include "runtime/recording/format/query.hpp"
 #include "runtime/recording/store/run_snapshot_io.hpp"
 

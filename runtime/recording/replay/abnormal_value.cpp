@@ -9,7 +9,6 @@
 #include "messages/base/printable.hpp"
 #include "runtime/os/subprocess.hpp"
 #include "runtime/recording/debugger/recorded_event.hpp"
-#include "runtime/recording/replay/recorded_plan.hpp"
 #include "runtime/recording/replay/rerun_states.hpp"
 #include "runtime/recording/store/run_snapshot_io.hpp"
 

@@ -9,10 +9,8 @@
 #include "actors/node/actor_object.hpp"
 #include "actors/node/node.hpp"
 #include "actors/observation/event_sink.hpp"
-#include "messages/actors.hpp"
 #include "messages/base/options.hpp"
 #include "messages/membership.hpp"
-#include "runtime/engine/execution/run.hpp"
 
 #include <caf/binary_deserializer.hpp>
 #include <caf/send.hpp>

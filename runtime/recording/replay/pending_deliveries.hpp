@@ -16,7 +16,6 @@
 #include <string>
 #include <tuple>
 #include <utility>
-#include <vector>
 
 namespace caps {
 

@@ -6,7 +6,6 @@
 #include "runtime/recording/format/recording_file.hpp"
 #include "runtime/recording/replay/rerun.hpp"
 
-#include <filesystem>
 #include <string>
 
 // Rebuilds a `run_plan` from the scenario in a recording, for re-execution and

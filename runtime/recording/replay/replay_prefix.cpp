@@ -7,7 +7,6 @@
 
 #include "actors/clock/virtual_clock.hpp"
 #include "messages/base/errors.hpp"
-#include "runtime/engine/execution/run.hpp"
 #include "runtime/engine/snapshots/sim_snapshotter.hpp"
 #include "runtime/recording/replay/divergence.hpp"
 

@@ -13,7 +13,6 @@
 #include "models/io/state_archive.hpp"
 #include "runtime/engine/execution/run_actors.hpp"
 #include "runtime/engine/execution/spilling.hpp"
-#include "runtime/engine/snapshots/sim_snapshotter.hpp"
 
 #include <caf/event_based_actor.hpp>
 #include <caf/send.hpp>

@@ -9,7 +9,6 @@
 #include <atomic>
 #include <functional>
 #include <optional>
-#include <vector>
 
 namespace caps {
 

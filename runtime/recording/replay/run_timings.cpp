@@ -10,7 +10,6 @@
 #include "runtime/recording/format/query.hpp"
 #include "runtime/recording/format/recording_file.hpp"
 
-#include <algorithm>
 #include <optional>
 
 namespace caps {

@@ -10,7 +10,6 @@
 #include "messages/base/errors.hpp"
 #include "models/io/safetensors.hpp"
 #include "runtime/engine/snapshots/run_archive.hpp"
-#include "runtime/os/file_descriptors.hpp"
 #include "runtime/os/standard_streams.hpp"
 #include "runtime/recording/format/query.hpp"
 #include "runtime/recording/format/stored_snapshot.hpp"

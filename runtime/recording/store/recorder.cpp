@@ -9,10 +9,10 @@
 #include "runtime/recording/store/recorder.hpp"
 
 #include "actors/clock/virtual_clock.hpp"
-#include "actors/node/node_context.hpp"
 #include "actors/node/payload_tensor.hpp"
 #include "actors/observation/metric_columns.hpp"
 #include "messages/base/errors.hpp"
+#include "messages/base/options.hpp"
 #include "messages/error_code.hpp"
 #include "runtime/engine/execution/run.hpp"
 #include "runtime/os/standard_streams.hpp"

@@ -12,7 +12,6 @@
 #include "runtime/os/setup_phase.hpp"
 #include "runtime/os/standard_streams.hpp"
 #include "runtime/recording/replay/kernel_selection.hpp"
-#include "runtime/recording/replay/recorded_plan.hpp"
 #include "runtime/reporting/landscape/landscape.hpp"
 #include "runtime/reporting/outputs/console.hpp"
 #include "runtime/reporting/outputs/output_directory.hpp"

@@ -6,7 +6,7 @@
 
 #include "runtime/reporting/outputs/availability.hpp"
 
-#include "actors/node/node_context.hpp"
+#include "messages/base/options.hpp"
 
 #include <fmt/format.h>
 

@@ -5,7 +5,6 @@
 
 #include "runtime/reporting/outputs/csv_outputs.hpp"
 
-#include "actors/node/node_context.hpp"
 #include "actors/observation/link_table.hpp"
 #include "messages/base/csv_text.hpp"
 #include "messages/base/options.hpp"

@@ -17,7 +17,6 @@
 #include <algorithm>
 #include <ctime>
 #include <fstream>
-#include <iterator>
 #include <optional>
 #include <utility>
 

@@ -4,7 +4,6 @@
 
 #include "runtime/reporting/report/tensorboard_export.hpp"
 
-#include "runtime/recording/format/recording_file.hpp"
 #include "runtime/reporting/outputs/output_directory.hpp"
 #include "runtime/reporting/report/event_statistics.hpp"
 #include "runtime/reporting/report/run_reader.hpp"

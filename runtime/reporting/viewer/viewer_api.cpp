@@ -6,7 +6,6 @@
 #include "runtime/reporting/viewer/viewer_api.hpp"
 
 #include "messages/base/errors.hpp"
-#include "runtime/engine/planning/run_outline.hpp"
 #include "runtime/os/json_output.hpp"
 #include "runtime/recording/format/recorded_scenario.hpp"
 #include "runtime/recording/replay/fork_parent.hpp"

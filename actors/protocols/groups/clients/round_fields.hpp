@@ -4,8 +4,6 @@
 #include "actors/protocols/core/named_values.hpp"
 #include "actors/protocols/groups/clients/hierarchy.hpp"
 
-#include <string_view>
-
 // The fields that `client_group` and `client_model` add to a protocol's own
 // messages in a federated round. Their names start with '@'.
 //

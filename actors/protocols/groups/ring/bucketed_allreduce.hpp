@@ -3,7 +3,6 @@
 #include "actors/protocols/groups/ring/butterfly_reducer.hpp"
 #include "actors/protocols/groups/ring/ring_reducer.hpp"
 
-#include <cstdint>
 #include <optional>
 #include <vector>
 

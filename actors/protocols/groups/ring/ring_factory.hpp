@@ -3,7 +3,6 @@
 #include "actors/protocols/groups/ring/ring_group.hpp"
 
 #include <map>
-#include <optional>
 #include <string>
 #include <vector>
 

@@ -18,7 +18,6 @@
 #include "actors/protocols/core/state_table.hpp"
 #include "models/training/gradient.hpp"
 
-#include <ATen/ops/cat.h>
 #include <ATen/ops/empty_like.h>
 
 #include <fmt/format.h>

@@ -3,7 +3,6 @@
 #include "actors/protocols/core/role.hpp"
 #include "actors/protocols/groups/servers/slice_codec.hpp"
 
-#include <functional>
 #include <optional>
 #include <string>
 #include <vector>

@@ -4,7 +4,6 @@
 
 #include "messages/base/errors.hpp"
 #include "runtime/recording/debugger/series.hpp"
-#include "runtime/recording/debugger/table.hpp"
 #include "runtime/recording/format/near_miss.hpp"
 
 #include <fmt/format.h>
