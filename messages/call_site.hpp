@@ -1,6 +1,6 @@
 #pragma once
 
-#include "messages/fwd.hpp"
+#include "messages/node_id.hpp"
 
 #include <cstdint>
 #include <string_view>

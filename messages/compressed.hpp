@@ -1,8 +1,6 @@
 #pragma once
 
-#include "messages/fwd.hpp"
 #include "messages/tensor_payload.hpp"
-#include "messages/type_ids.hpp"
 
 #include <caf/meta/type_name.hpp>
 

@@ -1,10 +1,9 @@
 #pragma once
 
 #include "messages/double_bits.hpp"
-#include "messages/fwd.hpp"
 #include "messages/message_checks.hpp"
+#include "messages/node_id.hpp"
 #include "messages/tensor_payload.hpp"
-#include "messages/type_ids.hpp"
 #include "messages/types.hpp"
 
 #include <caf/message.hpp>

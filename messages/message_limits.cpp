@@ -7,7 +7,6 @@
 #include "messages/message_limits.hpp"
 
 #include "messages/base/errors.hpp"
-#include "messages/membership.hpp"
 #include "messages/out_of_band_payloads.hpp"
 
 #include <caf/binary_serializer.hpp>

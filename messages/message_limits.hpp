@@ -1,5 +1,6 @@
 #pragma once
 
+#include "messages/membership.hpp"
 #include "messages/protocol_message.hpp"
 
 #include <caf/fwd.hpp>

@@ -1,12 +1,10 @@
 #pragma once
 
 #include "messages/double_bits.hpp"
-#include "messages/fwd.hpp"
+#include "messages/node_id.hpp"
 #include "messages/tensor_payload.hpp"
-#include "messages/type_ids.hpp"
 
 #include <caf/meta/type_name.hpp>
-#include <caf/type_id.hpp>
 
 #include <cstdint>
 #include <string>

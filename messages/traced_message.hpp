@@ -1,8 +1,6 @@
 #pragma once
 
-#include "messages/fwd.hpp"
 #include "messages/message_checks.hpp"
-#include "messages/type_ids.hpp"
 #include "messages/types.hpp"
 
 #include <caf/message.hpp>

@@ -1,8 +1,13 @@
 #pragma once
 
-#include "messages/fwd.hpp"
+#include "messages/compressed.hpp"
+#include "messages/membership.hpp"
+#include "messages/protocol_message.hpp"
+#include "messages/run_control.hpp"
+#include "messages/tensor_payload.hpp"
+#include "messages/traced_message.hpp"
+#include "messages/types.hpp"
 
-#include <caf/fwd.hpp>
 #include <caf/type_id.hpp>
 
 // Registers the serializable message types with CAF. Every built-in message

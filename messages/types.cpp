@@ -4,9 +4,8 @@
 #include "messages/types.hpp"
 
 #include "messages/actors.hpp"
-#include "messages/compressed.hpp"
 #include "messages/error_code.hpp"
-#include "messages/membership.hpp"
+#include "messages/type_ids.hpp"
 
 #include <caf/actor_system_config.hpp>
 

@@ -1,14 +1,12 @@
 #pragma once
 
 #include "messages/double_bits.hpp"
-#include "messages/fwd.hpp"
+#include "messages/node_id.hpp"
 #include "messages/tensor_payload.hpp"
-#include "messages/type_ids.hpp"
 
 #include <caf/actor.hpp>
 #include <caf/allowed_unsafe_message_type.hpp>
 #include <caf/meta/type_name.hpp>
-#include <caf/type_id.hpp>
 
 #include <compare>
 #include <cstdint>

@@ -3,7 +3,7 @@
 #include "actors/links/ring_layout.hpp"
 #include "messages/base/options.hpp"
 #include "messages/base/registry.hpp"
-#include "messages/fwd.hpp"
+#include "messages/node_id.hpp"
 
 #include <algorithm>
 #include <chrono>

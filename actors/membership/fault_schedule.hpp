@@ -1,7 +1,7 @@
 #pragma once
 
 #include "messages/base/random_stream.hpp"
-#include "messages/fwd.hpp"
+#include "messages/node_id.hpp"
 
 #include <chrono>
 #include <cstdint>

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "actors/network/bandwidth.hpp"
-#include "messages/fwd.hpp"
+#include "messages/node_id.hpp"
 
 #include <chrono>
 #include <cstddef>

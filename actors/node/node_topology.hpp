@@ -2,7 +2,7 @@
 
 #pragma once
 
-#include "messages/fwd.hpp"
+#include "messages/node_id.hpp"
 #include "models/kernels/fused_pass.hpp"
 
 #include <algorithm>

@@ -1,7 +1,6 @@
 #pragma once
 
 #include "messages/base/errors.hpp"
-#include "messages/fwd.hpp"
 #include "messages/message_checks.hpp"
 #include "models/tensor/state.hpp"
 

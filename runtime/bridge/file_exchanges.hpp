@@ -1,6 +1,6 @@
 #pragma once
 
-#include "messages/fwd.hpp"
+#include "messages/node_id.hpp"
 #include "runtime/bridge/program_wire.hpp"
 
 #include <chrono>

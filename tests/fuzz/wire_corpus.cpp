@@ -2,6 +2,7 @@
 // message of each type, without and with framing. Rerun it when a message
 // format changes.
 
+#include "messages/type_ids.hpp"
 #include "messages/types.hpp"
 #include "runtime/cluster/transport/wire_frame.hpp"
 #include "tests/messages/samples.hpp"

@@ -8,6 +8,7 @@
 #include "messages/base/errors.hpp"
 #include "messages/compressed.hpp"
 #include "messages/tensor_payload.hpp"
+#include "messages/type_ids.hpp"
 #include "messages/types.hpp"
 #include "tests/fuzz/fuzzer.hpp"
 #include "tests/messages/support.hpp"

@@ -4,6 +4,7 @@
 #include "messages/membership.hpp"
 #include "messages/protocol_message.hpp"
 #include "messages/run_control.hpp"
+#include "messages/type_ids.hpp"
 #include "messages/types.hpp"
 #include "tests/messages/support.hpp"
 

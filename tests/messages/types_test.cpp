@@ -1,6 +1,7 @@
 #include "tests/support/catch.hpp"
 
 #include "messages/message_size.hpp"
+#include "messages/type_ids.hpp"
 #include "messages/types.hpp"
 #include "tests/messages/samples.hpp"
 #include "tests/messages/support.hpp"

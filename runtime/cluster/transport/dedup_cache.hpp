@@ -1,6 +1,6 @@
 #pragma once
 
-#include "messages/fwd.hpp"
+#include "messages/node_id.hpp"
 #include "messages/out_of_band_payloads.hpp"
 
 #include <cstddef>

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "actors/observation/run_snapshot.hpp"
-#include "messages/fwd.hpp"
+#include "messages/node_id.hpp"
 
 #include <atomic>
 #include <cstdint>

@@ -2,7 +2,7 @@
 
 #include "actors/compute/compute_pool.hpp"
 #include "actors/network/node_directory.hpp"
-#include "messages/fwd.hpp"
+#include "messages/node_id.hpp"
 #include "runtime/engine/snapshots/in_flight.hpp"
 #include "runtime/engine/snapshots/run_archive.hpp"
 #include "runtime/recording/store/rows.hpp"

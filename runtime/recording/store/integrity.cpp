@@ -8,7 +8,7 @@
 #include "runtime/recording/store/integrity.hpp"
 
 #include "messages/base/errors.hpp"
-#include "messages/fwd.hpp"
+#include "messages/node_id.hpp"
 #include "runtime/recording/format/query.hpp"
 #include "runtime/recording/format/row_digest.hpp"
 #include "runtime/recording/format/schema.hpp"

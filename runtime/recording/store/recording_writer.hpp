@@ -1,6 +1,6 @@
 #pragma once
 
-#include "messages/fwd.hpp"
+#include "messages/node_id.hpp"
 #include "runtime/recording/format/metric_reader.hpp"
 #include "runtime/recording/store/rows.hpp"
 #include "runtime/recording/store/snapshot_encoder.hpp"

@@ -2,7 +2,7 @@
 
 #pragma once
 
-#include "messages/fwd.hpp"
+#include "messages/node_id.hpp"
 
 #include <cstdint>
 #include <optional>

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "messages/fwd.hpp"
+#include "messages/node_id.hpp"
 #include "runtime/recording/format/stored_snapshot.hpp"
 
 #include <cstddef>

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "messages/base/errors.hpp"
-#include "messages/types.hpp"
+#include "messages/type_ids.hpp"
 
 #include <caf/actor_system_config.hpp>
 
