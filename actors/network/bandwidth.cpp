@@ -28,14 +28,6 @@ constexpr bandwidth_unit bandwidth_units[]{
   {"MB/s", 8e6},     {"kB/s", 8e3},    {"B/s", 8},      {"GiB/s", 0x1p33},
   {"MiB/s", 0x1p23}, {"KiB/s", 0x1p13}};
 
-/// Returns 0 for an unknown unit.
-double bits_per_second_of(std::string_view name) {
-  for (const auto& known : bandwidth_units)
-    if (known.name == name)
-      return known.bits_per_second;
-  return 0;
-}
-
 } // namespace
 
 double parse_bandwidth(std::string_view text) {
@@ -46,17 +38,19 @@ double parse_bandwidth(std::string_view text) {
     = std::from_chars(text.data(), text.data() + text.size(), number);
   auto name = text.substr(static_cast<size_t>(end - text.data()));
   name.remove_prefix(std::min(name.find_first_not_of(' '), name.size()));
-  auto unit = bits_per_second_of(name);
-  if (failure != std::errc{} || unit == 0 || !std::isfinite(number * unit))
+  auto unit = std::ranges::find(bandwidth_units, name, &bandwidth_unit::name);
+  if (failure != std::errc{} || unit == std::end(bandwidth_units)
+      || !std::isfinite(number * unit->bits_per_second))
     throw input_error(fmt::format(
       "'{}' is not a valid bandwidth: expected a number and a unit (kbit/s, "
       "Mbit/s, Gbit/s, kB/s, MB/s, GB/s), such as \"20Mbit/s\", or "
       "\"unlimited\"",
       text));
-  if (number * unit < 1)
+  auto bits = number * unit->bits_per_second;
+  if (bits < 1)
     throw input_error(fmt::format(
       "'{}' is less than 1bit/s; write \"unlimited\" for no limit", text));
-  return number * unit / 8;
+  return bits / 8;
 }
 
 std::string bandwidth_text(double bytes_per_second) {

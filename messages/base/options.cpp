@@ -5,6 +5,7 @@
 
 #include "messages/base/errors.hpp"
 
+#include <algorithm>
 #include <array>
 #include <charconv>
 #include <cmath>
@@ -48,31 +49,24 @@ std::string to_text(std::chrono::nanoseconds time) {
 }
 
 std::chrono::nanoseconds parse_duration(std::string_view text) {
-  auto refuse = [&]() -> input_error {
-    return input_error("'" + std::string{text}
-                       + "' is not a valid duration: expected a number and a "
-                         "unit (ns, us, ms, s, min, h), such as \"30ms\"");
-  };
   double number = 0;
-  auto first = text.data();
   auto last = text.data() + text.size();
-  auto [end, failure] = std::from_chars(first, last, number);
-  if (failure != std::errc{} || !std::isfinite(number) || number < 0)
-    throw refuse();
-  auto name = std::string_view{end, static_cast<size_t>(last - end)};
-  while (!name.empty() && name.front() == ' ')
+  auto [end, failure] = std::from_chars(text.data(), last, number);
+  std::string_view name{end, last};
+  while (name.starts_with(' '))
     name.remove_prefix(1);
-  for (const auto& known : units) {
-    if (known.name != name)
-      continue;
-    auto count = std::round(number * static_cast<double>(known.nanoseconds));
-    if (count > static_cast<double>(duration_max.count()))
-      throw input_error("'" + std::string{text}
-                        + "' exceeds the maximum of 30 years ("
-                        + to_text(duration_max) + ")");
-    return std::chrono::nanoseconds{static_cast<int64_t>(count)};
-  }
-  throw refuse();
+  auto known = std::ranges::find(units, name, &unit::name);
+  if (failure != std::errc{} || !std::isfinite(number) || number < 0
+      || known == units.end())
+    throw input_error("'" + std::string{text}
+                      + "' is not a valid duration: expected a number and a "
+                        "unit (ns, us, ms, s, min, h), such as \"30ms\"");
+  auto count = std::round(number * static_cast<double>(known->nanoseconds));
+  if (count > static_cast<double>(duration_max.count()))
+    throw input_error("'" + std::string{text}
+                      + "' exceeds the maximum of 30 years ("
+                      + to_text(duration_max) + ")");
+  return std::chrono::nanoseconds{static_cast<int64_t>(count)};
 }
 
 } // namespace caps
