@@ -3,7 +3,6 @@ caps_sources(runtime GROUP run
   execution.cpp
   fork_outcome.cpp
   fork_run.cpp
-  optional_outputs.cpp
   reported_run.cpp
   resume_run.cpp
   run_conclusion.cpp

@@ -15,6 +15,7 @@
 #include "runtime/os/file_descriptors.hpp"
 #include "runtime/os/json_output.hpp"
 #include "runtime/os/memory_meter.hpp"
+#include "runtime/os/python_command.hpp"
 #include "runtime/os/setup_phase.hpp"
 #include "runtime/os/standard_streams.hpp"
 #include "runtime/os/subprocess.hpp"
@@ -39,9 +40,11 @@
 #include "runtime/reporting/outputs/throughput.hpp"
 #include "runtime/reporting/outputs/weight_files.hpp"
 #include "runtime/reporting/report/csv_reader.hpp"
+#include "runtime/reporting/report/report_data.hpp"
+#include "runtime/reporting/report/tensorboard_export.hpp"
+#include "runtime/reporting/tensorboard/tensorboard_observer.hpp"
 #include "runtime/reporting/timing/timing_run.hpp"
 #include "runtime/run/external_observer.hpp"
-#include "runtime/run/optional_outputs.hpp"
 #include "runtime/run/part_merging.hpp"
 #include "runtime/run/resource_estimate.hpp"
 #include "runtime/run/run_conclusion.hpp"
@@ -502,6 +505,39 @@ void report_abnormal_value(const run_plan& plan, const run_settings& settings,
   }
 } catch (const error& e) {
   log.warn("cannot find the first abnormal value: {}", message_of(e));
+}
+
+/// Writes the HTML report of a finished run, which needs Python. Errors are
+/// logged and do not fail the run.
+void write_report(const run_plan& plan, const run_settings& settings,
+                  const report_options& options, spdlog::logger& log) {
+  try {
+    setup_phase progress{{nullptr, !options.quiet && !options.json}};
+    report_data_options request;
+    request.run = options.out;
+    request.threads = settings.threads;
+    auto data = report_data(request, plan, progress);
+    for (const auto& remark : data["analysis"]["remarks"])
+      log.warn("report: {}", remark.get<std::string>());
+    progress.begin("writing the report");
+    run_python_command("render-report", {options.out.string()},
+                       json_line(data));
+  } catch (const std::exception& e) {
+    log.warn("cannot write the report: {}", message_of(e));
+    print_diagnostic("warning: cannot write the report: {}\n", message_of(e));
+  }
+}
+
+/// Adds the staleness data from a finished run's recording to its TensorBoard
+/// event files. Errors are logged and do not fail the run.
+void add_staleness(tensorboard_observer& to, const std::filesystem::path& out,
+                   spdlog::logger& log) {
+  try {
+    to.add_staleness(staleness_in(out));
+  } catch (const std::exception& e) {
+    log.warn("cannot add staleness to the TensorBoard event files: {}",
+             message_of(e));
+  }
 }
 
 } // namespace
