@@ -53,31 +53,6 @@ run_plan plan_for_head(const run_options& options, const components& registry,
   return plan;
 }
 
-/// Lets a Python caller end a run early, through callbacks that receive each
-/// row of metrics.csv.
-class caller_control {
-public:
-  /// Makes `settings` and `reports` refer to this object, which must therefore
-  /// outlive the run.
-  caller_control(const run_options& options, run_settings& settings,
-                 report_options& reports)
-    : callbacks_(options.callback_fd) {
-    if (options.callback_fd < 0)
-      return;
-    settings.finish_requested = &finish_requested_;
-    // Waiting for the answer makes the stop deterministic.
-    reports.on_row = [this](const auto& row) {
-      callbacks_.send(row);
-      if (callbacks_.receive() == "true")
-        finish_requested_ = true;
-    };
-  }
-
-private:
-  json_channel callbacks_;
-  std::atomic<bool> finish_requested_ = false;
-};
-
 /// Plans the run, executes it and writes its results. In a run of one process,
 /// the head also executes all nodes.
 exit_code run_head_process(const run_options& options,
@@ -110,7 +85,19 @@ exit_code run_head_process(const run_options& options,
                                  : options.out;
   reports.out = out;
   settings.parts = plan_recording_parts(plan, settings.processes, out);
-  caller_control control{options, settings, reports};
+
+  // A Python caller can end the run early, through callbacks that receive each
+  // row of metrics.csv. Waiting for the answer makes the stop deterministic.
+  json_channel callbacks{options.callback_fd};
+  std::atomic<bool> finish_requested = false;
+  if (options.callback_fd >= 0) {
+    settings.finish_requested = &finish_requested;
+    reports.on_row = [&](const auto& row) {
+      callbacks.send(row);
+      if (callbacks.receive() == "true")
+        finish_requested = true;
+    };
+  }
 
   // Train. `run_and_report` first moves earlier results aside, so the viewer
   // cannot open the recording of an earlier run.
