@@ -56,7 +56,7 @@ void check_candidate(const run_options& options, const components& registry) {
     throw input_error(
       "--rendezvous: set privacy.ledger, so that epsilon covers "
       "the steps of all terms");
-  if (parse_recording_level(scenario.recording) < recording_level::events)
+  if (!records_events(scenario.recording))
     throw input_error("--rendezvous: failover resumes from the recording; use "
                       "--record events");
 }

@@ -488,8 +488,7 @@ void report_abnormal_value(const run_plan& plan, const run_settings& settings,
                            summary& outcome, spdlog::logger& log) try {
   auto recording = options.out / "run.caps";
   auto has_diverged = end.code == exit_code::diverged;
-  if (parse_recording_level(plan.scenario.recording)
-      < recording_level::events) {
+  if (!records_events(plan.scenario.recording)) {
     if (has_diverged)
       print_diagnostic("To find the first abnormal value, repeat the run with "
                        "--record events.\n");
@@ -552,9 +551,7 @@ std::vector<std::string> all_warnings(const run_plan& plan,
 recording_part_paths plan_recording_parts(const run_plan& plan,
                                           size_t processes,
                                           const std::filesystem::path& out) {
-  auto has_events
-    = parse_recording_level(plan.scenario.recording) >= recording_level::events;
-  if (processes == 1 || !has_events)
+  if (processes == 1 || !records_events(plan.scenario.recording))
     return {};
   return {out, random_secret(8)};
 }

@@ -115,11 +115,6 @@ double evaluated_samples(const run_plan& plan) {
 
 // -- snapshots ----------------------------------------------------------------
 
-bool records_events(const run_plan& plan) {
-  return parse_recording_level(plan.scenario.recording)
-         >= recording_level::events;
-}
-
 /// The number of models that nodes report: all peers', or the servers' one.
 int64_t reported_models(const run_plan& plan) {
   return plan.training.servers.empty() ? std::ssize(plan.nodes) : 1;
@@ -173,7 +168,7 @@ double client_snapshot_bytes(const run_plan& plan, const memory_cost& state) {
 /// The number of run snapshots according to `run_snapshot_policy`.
 double due_run_snapshots(const run_plan& plan, const memory_cost& state) {
   using policy = run_snapshot_policy;
-  if (!records_events(plan))
+  if (!records_events(plan.scenario.recording))
     return 0;
   auto rounds = static_cast<double>(snapshot_rounds(plan));
   auto frequency = intervals_of(plan).snapshots;
@@ -228,7 +223,7 @@ int64_t intermediate_node_snapshots(const run_plan& plan) {
 double node_snapshot_bytes(const run_plan& plan) {
   const auto& scenario = plan.scenario;
   recording_budget budget{static_cast<size_t>(scenario.recording_budget), 0};
-  if (!records_events(plan)
+  if (!records_events(scenario.recording)
       || vector_bytes(plan) > static_cast<double>(budget.snapshot_bytes_max()))
     return 0;
   auto rounds = intermediate_node_snapshots(plan);
@@ -258,7 +253,7 @@ double recording_bytes(const run_plan& plan, const memory_cost& state) {
   auto result = recorded_bytes_per_evaluation * rows
                 + recorded_bytes_per_planned_node
                     * static_cast<double>(plan.nodes.size());
-  if (!records_events(plan))
+  if (!records_events(scenario.recording))
     return result;
   auto actors = spawned_nodes(plan);
   result += recorded_bytes_per_event * (steps_of_all(plan) + messages + actors)

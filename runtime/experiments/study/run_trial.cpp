@@ -81,8 +81,7 @@ exit_code resume_or_start_trial(const trial_options& options,
   auto threads = options.threads > 0
                    ? options.threads
                    : std::max<size_t>(1, available_cores() / options.jobs);
-  if (options.resume
-      && parse_recording_level(resolved.recording) >= recording_level::events
+  if (options.resume && records_events(resolved.recording)
       && has_own_recording(options.out, text)) {
     auto observer = report_to_study(study, options.metric);
     resume_options resume;

@@ -23,4 +23,9 @@ enum class recording_level : uint8_t {
 recording_level parse_recording_level(std::string_view name);
 std::string_view to_text(recording_level level);
 
+/// Whether the level with this name includes events.
+inline bool records_events(std::string_view level) {
+  return parse_recording_level(level) >= recording_level::events;
+}
+
 } // namespace caps
