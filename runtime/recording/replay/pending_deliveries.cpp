@@ -64,21 +64,13 @@ std::string deliver_control_event(const event_row& event,
                                   const caf::actor& to, node_id nodes) {
   if (event.kind == event_kind::start) {
     caf::anon_send(to, start_training{event.version, event.step});
-    return {};
-  }
-  if (event.kind == event_kind::stop) {
+  } else if (event.kind == event_kind::stop) {
     caf::anon_send(to, stop_training{});
-    return {};
-  }
-  if (event.kind == event_kind::evaluation) {
+  } else if (event.kind == event_kind::evaluation) {
     caf::anon_send(to, evaluation_due{event.message});
-    return {};
-  }
-  if (event.kind == event_kind::edge_full) {
+  } else if (event.kind == event_kind::edge_full) {
     caf::anon_send(to, edge_full{static_cast<node_id>(event.message)});
-    return {};
-  }
-  if (event.kind == event_kind::transfer_progress) {
+  } else if (event.kind == event_kind::transfer_progress) {
     auto peer = static_cast<node_id>(event.message);
     std::chrono::nanoseconds lasts{event.version};
     if (lasts < -duration_max || lasts > duration_max)
@@ -86,22 +78,20 @@ std::string deliver_control_event(const event_row& event,
     caf::anon_send(to, node_visit{[=](node& visited) {
                      visited.report_transfer(peer, lasts);
                    }});
-    return {};
+  } else if (event.kind == event_kind::crash) {
+    if (auto due = actor_object<node>(to).crash_time())
+      caf::anon_send(to, crash_due{*due});
+    else
+      caf::anon_send(to, inject_crash{false});
+  } else if (event.kind == event_kind::down) {
+    caf::anon_send(to, inject_crash{true});
+  } else {
+    auto content = decode_membership_message(event, inputs.messages, nodes);
+    if (content.empty())
+      return fmt::format("cannot reconstruct the content of the {} message",
+                         event.kind);
+    caf::anon_send(to, std::move(content));
   }
-  auto due = actor_object<node>(to).crash_time();
-  if (event.kind == event_kind::crash && due) {
-    caf::anon_send(to, crash_due{*due});
-    return {};
-  }
-  if (event.kind == event_kind::crash || event.kind == event_kind::down) {
-    caf::anon_send(to, inject_crash{event.kind == event_kind::down});
-    return {};
-  }
-  auto content = decode_membership_message(event, inputs.messages, nodes);
-  if (content.empty())
-    return fmt::format("cannot reconstruct the content of the {} message",
-                       event.kind);
-  caf::anon_send(to, std::move(content));
   return {};
 }
 
