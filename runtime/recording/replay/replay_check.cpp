@@ -121,18 +121,6 @@ replay_report check_by_simulation(recording_file& file, const run_plan& plan,
   return result;
 }
 
-/// Snapshots `before` and restores the snapshot into a `rerun` with new nodes.
-std::unique_ptr<rerun> resumed(recording_file& file, const run_plan& plan,
-                               size_t threads, std::unique_ptr<rerun> before) {
-  if (!before->is_settled())
-    throw input_error("--resume-at: a view change is in progress at this "
-                      "event; choose another one");
-  auto state = before->save();
-  before.reset();
-  return std::make_unique<rerun>(plan, threads, load_rerun_inputs(file, plan),
-                                 state);
-}
-
 /// Returns the run snapshot from which checking resumes after the last gap in
 /// the recording. The snapshot at the gap may be gone, because snapshots beyond
 /// the budget replace each other; then returns the latest one. Returns
@@ -226,16 +214,15 @@ replay_report check_in_recorded_order(recording_file& file,
   auto failed = failed_events_of(file);
   auto after_gap = snapshot_at_last_gap(file);
   undetermined_nodes undetermined{file};
-  auto replay = std::make_unique<rerun>(plan, settings.threads,
-                                        load_rerun_inputs(file, plan));
+  std::optional<rerun> replay{std::in_place, plan, settings.threads,
+                              load_rerun_inputs(file, plan)};
   event_reader rows{file};
   for (event_row event; rows.next(event);) {
     throw_if_interrupted(settings.interrupted);
     // After the last gap, a run snapshot makes all nodes known again.
     if (after_gap && event.sequence == after_gap->position + 1) {
-      replay.reset();
-      replay = std::make_unique<rerun>(
-        plan, settings.threads, load_rerun_inputs(file, plan), *after_gap);
+      replay.emplace(plan, settings.threads, load_rerun_inputs(file, plan),
+                     *after_gap);
       undetermined.clear();
     }
     // The outcome of an event that failed is not compared.
@@ -257,8 +244,15 @@ replay_report check_in_recorded_order(recording_file& file,
       }
       continue;
     }
-    if (event.sequence == resume_at && !found)
-      replay = resumed(file, plan, settings.threads, std::move(replay));
+    // For --resume-at, snapshot the nodes and continue with restored copies.
+    if (event.sequence == resume_at && !found) {
+      if (!replay->is_settled())
+        throw input_error("--resume-at: a view change is in progress at this "
+                          "event; choose another one");
+      auto state = replay->save();
+      replay.emplace(plan, settings.threads, load_rerun_inputs(file, plan),
+                     state);
+    }
     if (!found && !result.first) {
       ++result.events;
       continue;
