@@ -93,7 +93,7 @@ event_file::event_file(std::filesystem::path file, double seconds)
 
 void event_file::append(const event_time& time,
                         const std::vector<tagged_scalar>& scalars,
-                        const std::vector<tagged_counts>& histograms) {
+                        const tagged_counts& histograms) {
   auto event = event_at(time);
   auto& summary = *event.mutable_summary();
   for (const auto& scalar : scalars) {
@@ -101,10 +101,10 @@ void event_file::append(const event_time& time,
     value.set_tag(scalar.tag);
     value.set_scalar(static_cast<float>(scalar.value));
   }
-  for (const auto& histogram : histograms) {
+  for (const auto& [tag, counts] : histograms) {
     auto& value = *summary.add_values();
-    value.set_tag(histogram.tag);
-    *value.mutable_histogram() = histogram_message(histogram.counts);
+    value.set_tag(tag);
+    *value.mutable_histogram() = histogram_message(counts);
   }
   if (!summary.values().empty())
     out_.append(event.SerializeAsString());

@@ -45,11 +45,8 @@ struct tagged_scalar {
   double value = 0;
 };
 
-/// A histogram summary of integer values.
-struct tagged_counts {
-  std::string tag;
-  std::map<int64_t, double> counts;
-};
+/// Histogram summaries by tag, each with the count of every integer value.
+using tagged_counts = std::map<std::string, std::map<int64_t, double>>;
 
 /// A summary for a TensorBoard plugin.
 struct plugin_value {
@@ -70,7 +67,7 @@ public:
   /// Appends scalars and histograms as one event. Scalars are stored as
   /// float32.
   void append(const event_time& time, const std::vector<tagged_scalar>& scalars,
-              const std::vector<tagged_counts>& histograms = {});
+              const tagged_counts& histograms = {});
 
   void append_plugin(const event_time& time, const plugin_value& entry);
 

@@ -145,16 +145,13 @@ void tensorboard_session::add(const protocol_metrics_row& row) {
   auto own = node_directory(row.node);
   if (own == nullptr)
     return;
-  std::map<std::string, std::map<int64_t, double>> counts;
+  tagged_counts histograms;
   std::vector<tagged_scalar> scalars;
   for (const auto& metric : row.values)
     if (is_histogram_bin(metric, row.values))
-      counts[tag_of(metric)][metric.bin] += metric.value;
+      histograms[tag_of(metric)][metric.bin] += metric.value;
     else
       scalars.push_back({tag_of(metric), metric.value});
-  std::vector<tagged_counts> histograms;
-  for (auto& [tag, own_counts] : counts)
-    histograms.push_back({tag, std::move(own_counts)});
   own->file.append(when(row.time, row.step), scalars, histograms);
 }
 
@@ -162,10 +159,10 @@ void tensorboard_session::add_staleness(
   const std::map<int64_t, int64_t>& counts) {
   if (counts.empty())
     return;
-  tagged_counts all{"staleness", {}};
+  tagged_counts histograms;
   for (const auto& [staleness, count] : counts)
-    all.counts[staleness] = static_cast<double>(count);
-  subdirectory(mean_folder).file.append(last_, {}, {std::move(all)});
+    histograms["staleness"][staleness] = static_cast<double>(count);
+  subdirectory(mean_folder).file.append(last_, {}, histograms);
 }
 
 void tensorboard_session::expect_node(node_id node) {
