@@ -12,22 +12,14 @@
 
 #include <fmt/format.h>
 
+#include <utility>
+
 namespace caps {
 
 std::string_view to_text(state_kind kind) {
-  switch (kind) {
-    case state_kind::weights:
-      return "weights";
-    case state_kind::buffers:
-      return "buffers";
-    case state_kind::gradient:
-      return "grad";
-    case state_kind::optimizer:
-      return "optimizer";
-    case state_kind::declared:
-      return "state";
-  }
-  return "";
+  constexpr std::array<std::string_view, state_kinds.size()> names{
+    "weights", "buffers", "grad", "optimizer", "state"};
+  return names[std::to_underlying(kind)];
 }
 
 std::unique_ptr<replayed_gradient> node_states::gradient_of(int64_t) {
