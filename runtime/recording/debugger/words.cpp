@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <utility>
 
 namespace caps {
 
@@ -84,9 +85,7 @@ std::optional<int64_t> words::accept_number() {
 }
 
 std::string words::rest() {
-  std::string result{rest_};
-  rest_ = {};
-  return result;
+  return std::string{std::exchange(rest_, {})};
 }
 
 void words::finish() const {

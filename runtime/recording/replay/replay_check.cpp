@@ -316,7 +316,7 @@ public:
     // one, so all snapshots together replay the run once.
     while (auto from = run_states_before(file_, before)) {
       before = from->position;
-      if (std::ranges::count(from->nodes, absent_node_state) > 0) {
+      if (std::ranges::contains(from->nodes, absent_node_state)) {
         ++partial;
         continue;
       }

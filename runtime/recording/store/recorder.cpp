@@ -60,7 +60,7 @@ int64_t count_snapshot_nodes(const recording_metadata& metadata,
     // Workers take no snapshots, because their servers hold the model.
     return node.role != "worker"
            && (recorded_nodes.empty()
-               || std::ranges::count(recorded_nodes, node.id) > 0);
+               || std::ranges::contains(recorded_nodes, node.id));
   });
 }
 

@@ -201,7 +201,7 @@ std::vector<improvement> improvements_of(const run_plan& plan) {
     auto settings = settings_between(to_toml(plan.scenario), to_toml(changed));
     // Skip a change that has no effect, or the same effect as an earlier one.
     if (!settings.empty()
-        && std::ranges::count(result, settings, &improvement::settings) == 0)
+        && !std::ranges::contains(result, settings, &improvement::settings))
       result.push_back({std::move(name), std::move(changed),
                         std::move(settings), std::move(parts)});
   };

@@ -113,7 +113,7 @@ bool is_redundant(const speedup& combined,
                   const std::vector<std::string>& parts,
                   const std::vector<speedup>& rows) {
   return std::ranges::any_of(rows, [&](const speedup& row) {
-    return std::ranges::count(parts, row.name) > 0
+    return std::ranges::contains(parts, row.name)
            && row.saved_fraction > combined.saved_fraction - 0.02;
   });
 }

@@ -118,7 +118,7 @@ node_state mean_of(node_states& states, const std::vector<int64_t>& nodes,
     for (size_t i = 0; i < result.parts.size(); ++i) {
       auto found = roles.owners.find(result.parts[i].name);
       const auto& owners = found != roles.owners.end() ? found->second : nodes;
-      if (std::ranges::count(owners, node) == 0)
+      if (!std::ranges::contains(owners, node))
         continue;
       auto share = 1 / static_cast<double>(owners.size());
       std::ranges::transform(

@@ -30,7 +30,7 @@ constexpr std::array<std::string_view, 7> network_tables{
   "devices", "edge", "host", "link", "network", "nodes", "site"};
 
 bool is_network_table(std::string_view name) {
-  return std::ranges::count(network_tables, name) > 0;
+  return std::ranges::contains(network_tables, name);
 }
 
 /// Returns the recorded scenario's network tables as TOML. Without the other
