@@ -80,13 +80,14 @@ exit_code check_recording_file(const check_recording_options& options) {
 
 exit_code merge_recording_parts(const merge_options& options) {
   auto destination = options.out.empty() ? "run.caps" : options.out;
-  if (!options.force && std::filesystem::exists(destination))
-    throw input_error(fmt::format("--out {}: already exists; choose another "
-                                  "file, or overwrite it with --force",
-                                  destination.string()));
-  if (std::filesystem::exists(
-        destination)) // it may be the recording of a live run
+  if (std::filesystem::exists(destination)) {
+    if (!options.force)
+      throw input_error(fmt::format("--out {}: already exists; choose another "
+                                    "file, or overwrite it with --force",
+                                    destination.string()));
+    // It may be the recording of a live run.
     throw_if_locked(std::filesystem::absolute(destination).parent_path());
+  }
   auto merged = merge_recordings(options.parts, destination);
   if (options.json) {
     print_json({{"recording", destination.string()},

@@ -106,10 +106,8 @@ struct line_editor::state {
       return CC_ERROR;
     // As in a shell, insert what all completions have in common. If that adds
     // nothing, list them.
-    auto begin = before.find_last_of(" \t");
-    auto typed
-      = before.size() - (begin == std::string_view::npos ? 0 : begin + 1);
-    auto more = common_word_prefix(words).substr(typed);
+    auto begin = before.find_last_of(" \t") + 1; // 0 for the first word
+    auto more = common_word_prefix(words).substr(before.size() - begin);
     // A unique completion is finished, unless it is a "key=" that needs a
     // value.
     if (words.size() == 1 && !words.front().ends_with('='))

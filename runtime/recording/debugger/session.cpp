@@ -75,8 +75,7 @@ void session::exact(bool enabled) {
 }
 
 std::vector<std::string> session::completions(std::string_view line) const {
-  auto begin = line.find_last_of(" \t");
-  begin = begin == std::string_view::npos ? 0 : begin + 1;
+  auto begin = line.find_last_of(" \t") + 1; // 0 for the first word
   auto word = line.substr(begin);
   std::vector<std::string> all;
   if (words before{line.substr(0, begin)}; before.done()) {

@@ -94,9 +94,8 @@ private:
                  trajectory_bytes_max / bytes / static_cast<int64_t>(runs));
     std::vector<trajectory> run_trajectories;
     if (reader.recording() != nullptr)
-      run_trajectories
-        = read_trajectories(*reader.recording(), plan, options_.whose,
-                            static_cast<size_t>(std::max<int64_t>(2, points)));
+      run_trajectories = read_trajectories(
+        *reader.recording(), plan, options_.whose, static_cast<size_t>(points));
     if (run_trajectories.empty())
       result_.remarks.push_back(
         fmt::format("warning: {}: no parameter snapshots for a trajectory; "

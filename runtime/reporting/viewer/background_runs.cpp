@@ -131,7 +131,7 @@ void background_runs::begin(std::vector<std::string> arguments,
                                  failure_detector{heartbeat::limit}, output);
   ::close(output);
   while (until_end || !is_readable(recording)) {
-    if (auto exit_status = run.ended()) {
+    if (run.ended()) {
       if (is_readable(recording))
         return;
       throw input_error(failure_in(log));

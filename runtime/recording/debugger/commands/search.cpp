@@ -83,12 +83,11 @@ private:
   /// Scans the events in (`after`, `until`]. The condition is false at `after`
   /// and true at `until`.
   int64_t walk(int64_t after, int64_t until) {
-    if (after >= file_.first())
+    condition_.invalidate_all();
+    if (after >= file_.first()) {
       holds(after);
-    else
-      condition_.invalidate_all();
-    before_
-      = after >= file_.first() ? values_of(condition_) : json_object(nullptr);
+      before_ = values_of(condition_);
+    }
     // Only events that write parameters can change the condition. The first
     // event is always checked, because the condition may hold from the start.
     query rows{file_,
