@@ -8,6 +8,7 @@
 #include "messages/base/printable.hpp"
 #include "runtime/engine/planning/run_outline.hpp"
 #include "runtime/experiments/analysis/fork_process.hpp"
+#include "runtime/os/json_output.hpp"
 #include "runtime/os/standard_streams.hpp"
 #include "runtime/recording/debugger/commands/commands.hpp"
 #include "runtime/recording/debugger/recorded_event.hpp"
@@ -87,7 +88,7 @@ table final_results_table(const run_summary& first, const run_summary& second) {
   table result{{"result", "first", "second", "difference"}};
   for (const auto& key : keys) {
     auto cell_of = [&](const std::optional<double>& value) {
-      nlohmann::ordered_json entry;
+      json_object entry;
       if (value && (key == "steps" || key == "bytes_sent"))
         entry = std::llround(*value);
       else if (value)
@@ -98,7 +99,7 @@ table final_results_table(const run_summary& first, const run_summary& second) {
     result.add({key, cell_of(first_value), cell_of(second_value),
                 first_value && second_value
                   ? cell_of(*second_value - *first_value)
-                  : nlohmann::ordered_json(nullptr)});
+                  : json_object(nullptr)});
   }
   return result;
 }
@@ -154,15 +155,14 @@ answer compare_branches(open_branch& first, open_branch& second,
   auto changes = diff(first.file, second.file);
   auto first_results = first.results(), second_results = second.results();
   answer result;
-  result.json["compared"]
-    = nlohmann::ordered_json::array({first.id, second.id});
-  result.json["diff"] = nlohmann::ordered_json::parse(changes.json());
+  result.json["compared"] = json_object::array({first.id, second.id});
+  result.json["diff"] = json_object::parse(changes.json());
   result.text = fmt::format(
     "{}first: branch {} ({}), second: branch {} ({}); {} events are equal\n",
     plot, first.id, status_of_branch(first), second.id,
     status_of_branch(second),
     changes.same_events() ? "all" : std::to_string(changes.equal));
-  result.json["results"] = nlohmann::ordered_json::array();
+  result.json["results"] = json_object::array();
   if (first_results && second_results) {
     auto rows = final_results_table(*first_results, *second_results);
     result.text += rows.text();

@@ -8,6 +8,7 @@
 #include "messages/base/printable.hpp"
 #include "models/io/state_archive.hpp"
 #include "models/io/weights.hpp"
+#include "runtime/os/json_output.hpp"
 #include "runtime/recording/debugger/commands/commands.hpp"
 #include "runtime/recording/replay/recorded_plan.hpp"
 #include "runtime/recording/replay/rerun_states.hpp"
@@ -25,7 +26,7 @@ namespace {
 
 /// Replaces infinities and NaNs, which JSON lacks, by objects such as {"float":
 /// "inf"}.
-void tag_non_finite(nlohmann::ordered_json& value) {
+void tag_non_finite(json_object& value) {
   if (value.is_structured())
     for (auto& member : value)
       tag_non_finite(member);

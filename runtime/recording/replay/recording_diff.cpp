@@ -51,7 +51,7 @@ std::string number(const std::optional<double>& value) {
   return value ? fmt::format("{:.6g}", *value) : "-";
 }
 
-nlohmann::ordered_json to_json(const std::optional<event_row>& event) {
+json_object to_json(const std::optional<event_row>& event) {
   if (!event)
     return nullptr;
   return {{"sequence", event->sequence},
@@ -131,15 +131,15 @@ std::string recording_diff::text() const {
 }
 
 std::string recording_diff::json() const {
-  nlohmann::ordered_json result{{"equal_events", equal},
-                                {"first", to_json(a)},
-                                {"second", to_json(b)},
-                                {"differences", differences}};
+  json_object result{{"equal_events", equal},
+                     {"first", to_json(a)},
+                     {"second", to_json(b)},
+                     {"differences", differences}};
   result["arithmetic"]
     = kernels
         ? json_object::array({kernels->first.text(), kernels->second.text()})
         : nullptr;
-  auto& curves_json = result["metrics"] = nlohmann::ordered_json::object();
+  auto& curves_json = result["metrics"] = json_object::object();
   for (const auto& [name, pairs] : metrics)
     for (const auto& [position, pair] : pairs)
       curves_json[name].push_back({{position_key(unit), position},
