@@ -28,7 +28,6 @@
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
-#include <memory>
 #include <set>
 
 namespace caps {
