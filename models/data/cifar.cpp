@@ -114,11 +114,8 @@ class cifar10_factory : public dataset_factory {
 public:
   dataset_pair make(const data_source& source) const override {
     cifar_layout layout;
-    layout.search = {"CIFAR-10",
-                     "cifar10",
-                     {"cifar-10-batches-bin"},
-                     {"data_batch_1.bin"},
-                     ""};
+    layout.search
+      = {"CIFAR-10", "cifar10", {"cifar-10-batches-bin"}, {"data_batch_1.bin"}};
     layout.labels = {{"class", 10}};
     layout.class_names = {"airplane", "automobile", "bird",  "cat",  "deer",
                           "dog",      "frog",       "horse", "ship", "truck"};
@@ -141,7 +138,7 @@ public:
   dataset_pair make(const data_source& source) const override {
     cifar_layout layout;
     layout.search
-      = {"CIFAR-100", "cifar100", {"cifar-100-binary"}, {"train.bin"}, ""};
+      = {"CIFAR-100", "cifar100", {"cifar-100-binary"}, {"train.bin"}};
     layout.labels = {{"coarse", 20}, {"fine", 100}};
     layout.train_files = {"train.bin"};
     layout.test_file = "test.bin";

@@ -19,9 +19,9 @@ struct dataset_search {
   /// Subdirectories to try after `name` and before the search directory itself.
   std::vector<std::string> subdirectories;
   /// Alternative names of a file that identifies the directory.
-  std::vector<std::string> probe;
+  std::vector<std::string> probe{};
   /// Install directory of the system package; may be empty.
-  std::string system_directory;
+  std::string system_directory{};
 };
 
 /// A directory that contains the dataset.

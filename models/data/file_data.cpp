@@ -318,13 +318,12 @@ dataset_pair make_file_datasets(raw_data data, const file_data_options& options,
       split.samples, std::move(indices),
       encode_targets(split, transform->class_names), transform->statistics);
   };
-  return {make(train, std::move(rows.train)),
-          make(test, std::move(rows.test)),
-          transform,
-          std::move(data.warnings),
-          {},
-          std::move(clients),
-          std::move(data.notes)};
+  return {.train = make(train, std::move(rows.train)),
+          .test = make(test, std::move(rows.test)),
+          .transform = transform,
+          .warnings = std::move(data.warnings),
+          .clients = std::move(clients),
+          .notes = std::move(data.notes)};
 }
 
 dataset_pair make_file_split(raw_data data, const file_data_options& options,
@@ -345,16 +344,15 @@ dataset_pair make_file_split(raw_data data, const file_data_options& options,
     warn_of_other_scale(data, *transform, summary, source.path);
   client_table clients;
   clients.train = clients.add(split.clients);
-  return {std::make_shared<file_dataset>(
-            split.samples, std::move(rows),
-            encode_targets(split, transform->class_names),
-            transform->statistics),
-          nullptr,
-          transform,
-          std::move(data.warnings),
-          {},
-          std::move(clients),
-          std::move(data.notes)};
+  auto samples = std::make_shared<file_dataset>(
+    split.samples, std::move(rows),
+    encode_targets(split, transform->class_names), transform->statistics);
+  return {.train = std::move(samples),
+          .test = nullptr,
+          .transform = transform,
+          .warnings = std::move(data.warnings),
+          .clients = std::move(clients),
+          .notes = std::move(data.notes)};
 }
 
 } // namespace caps

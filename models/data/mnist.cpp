@@ -113,19 +113,17 @@ private:
 } // namespace
 
 std::unique_ptr<dataset_factory> make_mnist_factory() {
-  dataset_search search;
-  search.dataset = "MNIST";
-  search.name = "mnist";
-  search.subdirectories = {"MNIST"};
+  dataset_search search{
+    .dataset = "MNIST", .name = "mnist", .subdirectories = {"MNIST"}};
   return std::make_unique<mnist_factory>(std::move(search), /*fashion=*/false);
 }
 
 std::unique_ptr<dataset_factory> make_fashion_mnist_factory() {
-  dataset_search search;
-  search.dataset = "Fashion-MNIST";
-  search.name = "fashion_mnist";
-  search.subdirectories = {"fashion-mnist", "FashionMNIST"};
-  search.system_directory = std::string{system_data_folder} + "/fashion-mnist";
+  dataset_search search{.dataset = "Fashion-MNIST",
+                        .name = "fashion_mnist",
+                        .subdirectories = {"fashion-mnist", "FashionMNIST"},
+                        .system_directory
+                        = std::string{system_data_folder} + "/fashion-mnist"};
   return std::make_unique<mnist_factory>(std::move(search), /*fashion=*/true);
 }
 

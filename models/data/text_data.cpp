@@ -245,7 +245,7 @@ public:
     const std::vector<std::string> names{"input.txt"};
     auto folder = find_data(
       source,
-      {"Tiny Shakespeare", "tiny_shakespeare", {"tinyshakespeare"}, names, ""});
+      {"Tiny Shakespeare", "tiny_shakespeare", {"tinyshakespeare"}, names});
     auto located = source;
     located.path = require_file(folder.path, names);
     return text_factory::make(located);
