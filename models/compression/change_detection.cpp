@@ -100,7 +100,7 @@ int64_t count_equal_at(const flat_view& now, const flat_view& before,
   if (auto data = now.elements<double>())
     return count_equal_at(data, before.elements<double>(), indices, equal);
   auto chosen = at::from_blob(const_cast<int64_t*>(indices.data()),
-                              {static_cast<int64_t>(indices.size())}, at::kLong)
+                              {std::ssize(indices)}, at::kLong)
                   .to(now.tensor().device());
   return equal(whole_tensor{now.tensor().index_select(0, chosen)},
                whole_tensor{before.tensor().index_select(0, chosen)})
@@ -196,7 +196,7 @@ std::vector<double> unchanged_percent(const at::Tensor& now,
   with_equality(digits, precision, [&](auto equal) {
     for (const auto& indices : samples)
       result.push_back(percent(count_equal_at(newer, older, indices, equal),
-                               static_cast<int64_t>(indices.size())));
+                               std::ssize(indices)));
   });
   return result;
 }

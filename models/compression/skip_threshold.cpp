@@ -17,8 +17,7 @@ double next_threshold(const skip_threshold_options& options, double threshold,
   if (metrics.size() > length)
     metrics = metrics.last(length);
   auto rises = [](double x, double y) { return !(x >= y); };
-  auto never_rose = std::adjacent_find(metrics.begin(), metrics.end(), rises)
-                    == metrics.end();
+  auto never_rose = std::ranges::adjacent_find(metrics, rises) == metrics.end();
   return never_rose
            ? std::max(threshold - options.adjust_rate, options.lower_bound)
            : std::min(threshold + options.adjust_rate, options.max_bound);

@@ -29,8 +29,7 @@ at::Tensor gather(const at::Tensor& input, const std::vector<int32_t>& indices,
     return input.index_select(0, at::tensor(indices).to(input.device()))
       .cpu()
       .mul_(factor);
-  auto result
-    = at::empty({static_cast<int64_t>(indices.size())}, input.options());
+  auto result = at::empty({std::ssize(indices)}, input.options());
   auto pick = [&]<class T>(const T* from, T* to) {
     for (auto i : indices)
       *to++ = static_cast<T>(factor) * from[i];

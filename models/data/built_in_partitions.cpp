@@ -80,10 +80,7 @@ shards deal_at_random(shards pieces, size_t nodes, random_stream& stream) {
 }
 
 size_t smallest_size(const shards& parts) {
-  auto result = parts.front().size();
-  for (const auto& shard : parts)
-    result = std::min(result, shard.size());
-  return result;
+  return std::ranges::min_element(parts, {}, std::ranges::size)->size();
 }
 
 /// Throws `input_error` unless there is at least one node and `parts` samples.
@@ -172,8 +169,7 @@ public:
               random_stream& stream) const override {
     require_classes(request, "shards");
     if (request.nodes > 0
-        && shards_per_node_
-             > static_cast<int64_t>(request.samples.size()) / request.nodes)
+        && shards_per_node_ > std::ssize(request.samples) / request.nodes)
       throw input_error(
         fmt::format("partition 'shards' cannot make {} nodes x {} shards from "
                     "{} samples; decrease shards_per_node",
@@ -374,7 +370,7 @@ protected:
 
 private:
   void require_fit(const partition_request& request) const {
-    auto most = static_cast<int64_t>(request.samples.size()) / request.nodes;
+    auto most = std::ssize(request.samples) / request.nodes;
     if (min_samples_ > most)
       throw input_error(fmt::format(
         "partition '{}' cannot give each of {} nodes {} of {} samples; "

@@ -35,9 +35,7 @@ struct cifar_layout {
   int64_t train_records;
   int64_t test_records;
 
-  int64_t record_bytes() const {
-    return static_cast<int64_t>(labels.size()) + pixel_bytes;
-  }
+  int64_t record_bytes() const { return std::ssize(labels) + pixel_bytes; }
 };
 
 /// Returns the number of records; throws `data_error` if the last is

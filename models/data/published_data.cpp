@@ -9,6 +9,7 @@
 #include <fmt/ranges.h>
 
 #include <cstdlib>
+#include <ranges>
 
 namespace caps {
 
@@ -60,9 +61,7 @@ std::filesystem::path data_folder() {
 
 std::string offline_instructions(const std::string& name) {
   const auto& dataset = published_datasets().at(name);
-  std::vector<std::string> files;
-  for (const auto& file : dataset.files)
-    files.push_back(file.name);
+  auto files = std::views::transform(dataset.files, &published_file::name);
   return fmt::format("without a network, first copy {} from {} to {}",
                      fmt::join(files, ", "), dataset.url,
                      (data_folder() / name).string());

@@ -19,9 +19,7 @@ public:
 
   using dataset::gather;
 
-  int64_t size() const override {
-    return static_cast<int64_t>(targets_.size());
-  }
+  int64_t size() const override { return std::ssize(targets_); }
 
   data_shape shape() const override { return {{features_}, 0}; }
 

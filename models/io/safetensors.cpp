@@ -21,6 +21,7 @@
 #include <bit>
 #include <cerrno>
 #include <cstring>
+#include <functional>
 #include <set>
 
 namespace caps {
@@ -270,10 +271,9 @@ in_file_order(const std::vector<named_tensor>& tensors) {
     result.push_back(
       {tensor.name, tensor.value.detach().to(at::kCPU).contiguous()});
   }
-  std::stable_sort(result.begin(), result.end(),
-                   [](const named_tensor& a, const named_tensor& b) {
-                     return a.value.element_size() > b.value.element_size();
-                   });
+  std::ranges::stable_sort(result, std::greater{}, [](const auto& tensor) {
+    return tensor.value.element_size();
+  });
   return result;
 }
 

@@ -173,10 +173,9 @@ void check_doubly_stochastic(const mixing_matrix& weights) {
     columns[j] += weight;
   });
   auto check = [&](const std::vector<double>& sums, const char* description) {
-    auto worse
-      = [](double x, double y) { return std::abs(x - 1) < std::abs(y - 1); };
-    auto worst = std::max_element(sums.begin(), sums.end(), worse);
-    if (worst != sums.end() && !(std::abs(*worst - 1) <= weight_tolerance))
+    auto deviation = [](double sum) { return std::abs(sum - 1); };
+    auto worst = std::ranges::max_element(sums, {}, deviation);
+    if (worst != sums.end() && !(deviation(*worst) <= weight_tolerance))
       throw input_error(fmt::format(
         "the mixing matrix is not doubly stochastic: {} {} sums to {}, not 1",
         description, worst - sums.begin(), *worst));

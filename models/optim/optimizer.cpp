@@ -4,6 +4,8 @@
 
 #include "models/optim/optimizer.hpp"
 
+#include <ranges>
+
 namespace caps {
 
 void optimizer::visit_state(state_visitor& visitor) {
@@ -11,10 +13,7 @@ void optimizer::visit_state(state_visitor& visitor) {
 }
 
 std::set<std::string> optimizer::state_names() {
-  std::set<std::string> result;
-  for (const auto& [name, vector] : state_vectors())
-    result.insert(name);
-  return result;
+  return std::ranges::to<std::set>(std::views::keys(state_vectors()));
 }
 
 void optimizer::read_state(const std::string& name, const at::Tensor& result) {

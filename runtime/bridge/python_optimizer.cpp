@@ -14,6 +14,7 @@
 #include <algorithm>
 #include <cmath>
 #include <map>
+#include <ranges>
 #include <sstream>
 #include <tuple>
 #include <utility>
@@ -96,10 +97,7 @@ void python_optimizer::import_state(python_executor& executor,
 }
 
 std::vector<at::Tensor> python_optimizer::inputs() const {
-  std::vector<at::Tensor> result;
-  for (const auto& [name, vector] : state_.vectors)
-    result.push_back(vector);
-  return result;
+  return std::ranges::to<std::vector>(std::views::values(state_.vectors));
 }
 
 task_wire::step_rates python_optimizer::rates() const {
