@@ -124,9 +124,10 @@ double largest_eigenvalue(const numbers& a, const numbers& b) {
   }
 }
 
-void project_out(const numbers& root, numbers& x, double& norm) {
+/// Removes the component along `root` from `x`, and returns the remaining norm.
+double project_out(const numbers& root, numbers& x) {
   add_scaled(x, -dot(x, root), root);
-  norm = std::sqrt(dot(x, x));
+  return std::sqrt(dot(x, x));
 }
 
 /// The largest eigenvalue of a symmetric operator, `apply(x, y)` with y = A x,
@@ -141,8 +142,7 @@ double largest_deflated_eigenvalue(const numbers& root, Apply apply,
   random_stream stream{1};
   numbers q(n);
   std::generate(q.begin(), q.end(), [&] { return stream.normal(); });
-  double norm = 0;
-  project_out(root, q, norm);
+  auto norm = project_out(root, q);
   numbers previous(n), next(n), diagonal, off_diagonal;
   double beta = 0;
   double result = 0;
@@ -157,7 +157,7 @@ double largest_deflated_eigenvalue(const numbers& root, Apply apply,
     add_scaled(next, -beta, previous);
     auto alpha = dot(next, q);
     add_scaled(next, -alpha, q);
-    project_out(root, next, norm);
+    norm = project_out(root, next);
     diagonal.push_back(alpha);
     // A vanishing norm means that the Krylov space is exhausted and the result
     // is exact. Otherwise check at growing intervals, because each check costs
