@@ -47,9 +47,6 @@ public:
   /// Steps in the epoch of the next step.
   int64_t steps_per_epoch() const;
 
-  /// Samples in every batch but the last of an epoch.
-  int64_t batch_size() const noexcept { return batch_size_; }
-
   /// The samples of an epoch, before shuffling.
   std::span<const int64_t> samples() const noexcept { return samples_; }
 
@@ -91,6 +88,7 @@ private:
 
   std::vector<int64_t> samples_; // in the order of the shard
   std::vector<int64_t> order_;   // of the current epoch
+  /// Samples in every batch but the last of an epoch.
   int64_t batch_size_;
   int64_t last_batch_size_;
   int64_t steps_per_epoch_;
