@@ -69,8 +69,7 @@ public:
     for (const auto& [key, value] : table_)
       if (!known_keys_.contains(std::string{key.str()}))
         fail_at(value, fmt::format("unknown key '{}'; valid keys: {}",
-                                   std::string{key.str()},
-                                   fmt::join(known_keys_, ", ")));
+                                   key.str(), fmt::join(known_keys_, ", ")));
   }
 
 private:
@@ -274,15 +273,14 @@ hosts_file read_hosts_file(const std::filesystem::path& file) {
   auto content = parse_toml(read_toml_text(file, "hosts"), file.string());
   hosts_file result;
   known_keys keys{content};
-  if (auto value = keys.take("listen")) {
-    result.listen
-      = parse_endpoint(text_of(*value, "listen"),
-                       location_of(value->source()) + ": listen", head_port);
-  } else {
+  auto address = keys.take("listen");
+  if (address == nullptr)
     throw input_error(file.string()
                       + ": listen is missing; set it to an address of this "
                         "host that the other hosts can reach");
-  }
+  result.listen
+    = parse_endpoint(text_of(*address, "listen"),
+                     location_of(address->source()) + ": listen", head_port);
   result.identity = file.parent_path() / "cluster";
   if (auto value = keys.take("identity"))
     result.identity = file.parent_path() / text_of(*value, "identity");
