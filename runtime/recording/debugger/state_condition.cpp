@@ -59,13 +59,12 @@ std::optional<found_term> next_term(std::string_view text, size_t at) {
       ++end;
     auto name = std::ranges::find(measure_names, text.substr(at, end - at));
     auto open = text.find_first_not_of(' ', end);
-    if (name != measure_names.end() && open != std::string_view::npos
-        && text[open] == '(') {
-      auto close = text.find(')', open);
+    auto close = text.find(')', open);
+    if (name != measure_names.end() && close != std::string_view::npos
+        && text[open] == '(')
       return found_term{
         static_cast<state_measure>(name - measure_names.begin()),
         text.substr(open + 1, close - open - 1), at, close + 1};
-    }
     at = end;
   }
   return std::nullopt;

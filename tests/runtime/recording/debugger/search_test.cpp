@@ -144,6 +144,8 @@ TEST_CASE_METHOD(fixture, "invalid state conditions are rejected", "[search]") {
   CHECK_THAT(refusal("bisect norm(1) > loss"),
              contains("no such column: loss; only state functions"));
   CHECK_THAT(refusal("bisect norm(1"), contains("unclosed ("));
+  CHECK_THAT(refusal("bisect [norm(0.]"),
+             contains("the condition must use norm(...)"));
   CHECK_THAT(refusal("bisect [a\"b] = norm(1)"),
              contains("the condition must use norm(...)"));
   // Quoted text is not a state function.
