@@ -13,42 +13,8 @@
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
-#include <cstring>
 
 namespace caps {
-
-namespace {
-
-template <class T>
-std::vector<double> widened(const std::string& bytes) {
-  std::vector<double> result;
-  result.reserve(bytes.size() / sizeof(T));
-  for (size_t i = 0; i + sizeof(T) <= bytes.size(); i += sizeof(T)) {
-    T value;
-    std::memcpy(&value, bytes.data() + i, sizeof value);
-    result.push_back(static_cast<double>(value));
-  }
-  return result;
-}
-
-/// Converts a snapshot to doubles.
-/// @throws data_error unless it is a float32 or float64 vector
-std::vector<double> widened(const recording_file& file,
-                            const stored_snapshot& snapshot) {
-  if (snapshot.content == "float32"
-      && snapshot.bytes.size() % sizeof(float) == 0)
-    return widened<float>(snapshot.bytes);
-  if (snapshot.content == "float64"
-      && snapshot.bytes.size() % sizeof(double) == 0)
-    return widened<double>(snapshot.bytes);
-  throw data_error(fmt::format("{}: corrupt: the snapshot of node {} at event "
-                               "{} has {} bytes of '{}'",
-                               file.path().string(), snapshot.node,
-                               snapshot.sequence, snapshot.bytes.size(),
-                               snapshot.content));
-}
-
-} // namespace
 
 snapshot_states::snapshot_states(recording_file& file) : file_(file) {
   auto refuse = [&] {
@@ -91,7 +57,8 @@ std::optional<node_state> snapshot_states::find(state_kind kind, int64_t node,
   if (!latest.next())
     return std::nullopt;
   auto row = read_snapshot(file_, latest.number(0));
-  auto values = widened(file_, row);
+  auto wide = vector_of(file_, row).to(at::kDouble);
+  std::span values{wide.data_ptr<double>(), static_cast<size_t>(wide.numel())};
   // The snapshot is still current if no event has replaced the parameters
   // since.
   query writes{file_, "SELECT sequence FROM event WHERE sequence <= ? AND "
@@ -118,17 +85,16 @@ int64_t snapshot_states::first_element(int64_t node) {
                      "'parameters' ORDER BY id LIMIT 1"};
     if (!row.bind(server.id).next())
       continue;
-    auto part = read_snapshot(file_, row.number(0));
-    result += static_cast<int64_t>(widened(file_, part).size());
+    result += vector_of(file_, read_snapshot(file_, row.number(0))).numel();
   }
   return result;
 }
 
 /// Splits a vector that starts at offset `first` of the layout into named
 /// tensors. Elements beyond the layout are named "(rest)".
-std::vector<state_tensor>
-snapshot_states::cut(const std::vector<double>& values,
-                     const std::vector<entry>& layout, int64_t first) {
+std::vector<state_tensor> snapshot_states::cut(std::span<const double> values,
+                                               const std::vector<entry>& layout,
+                                               int64_t first) {
   std::vector<state_tensor> result;
   auto end = first + static_cast<int64_t>(values.size());
   int64_t done = first;

@@ -4,6 +4,7 @@
 #include "runtime/recording/format/recording_file.hpp"
 
 #include <optional>
+#include <span>
 
 namespace caps {
 
@@ -28,7 +29,7 @@ private:
   };
 
   int64_t first_element(int64_t node);
-  static std::vector<state_tensor> cut(const std::vector<double>& values,
+  static std::vector<state_tensor> cut(std::span<const double> values,
                                        const std::vector<entry>& layout,
                                        int64_t first);
 

@@ -10,8 +10,10 @@
 #include "runtime/recording/format/query.hpp"
 #include "runtime/recording/format/row_digest.hpp"
 
+#include <ATen/ops/empty.h>
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <span>
 
 namespace caps {
@@ -106,6 +108,23 @@ snapshot_encoding parse_snapshot_encoding(std::string_view text) {
 
 stored_snapshot read_snapshot(recording_file& file, int64_t id) {
   return read_at_depth(file, id, /*depth=*/0);
+}
+
+at::Tensor vector_of(const recording_file& file,
+                     const stored_snapshot& snapshot) {
+  auto type = snapshot.content == "float64" ? at::kDouble : at::kFloat;
+  auto width = c10::elementSize(type);
+  if ((snapshot.content != "float32" && snapshot.content != "float64")
+      || snapshot.bytes.size() % width != 0)
+    throw data_error(
+      fmt::format("{}: corrupt: the snapshot of node {} at event "
+                  "{} has {} bytes of '{}'",
+                  file.path().string(), snapshot.node, snapshot.sequence,
+                  snapshot.bytes.size(), snapshot.content));
+  auto result = at::empty({static_cast<int64_t>(snapshot.bytes.size() / width)},
+                          at::device(at::kCPU).dtype(type));
+  std::ranges::copy(snapshot.bytes, static_cast<char*>(result.data_ptr()));
+  return result;
 }
 
 } // namespace caps

@@ -3,6 +3,8 @@
 #include "runtime/recording/format/delta_codec.hpp"
 #include "runtime/recording/format/recording_file.hpp"
 
+#include <ATen/core/Tensor.h>
+
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -58,5 +60,11 @@ struct stored_snapshot {
 /// and those of its delta bases.
 /// @throws data_error naming the corrupt snapshot
 stored_snapshot read_snapshot(recording_file& file, int64_t id);
+
+/// Returns a snapshot of parameters or buffers as a 1-D CPU tensor of the
+/// recorded dtype.
+/// @throws data_error unless it is a float32 or float64 vector
+at::Tensor vector_of(const recording_file& file,
+                     const stored_snapshot& snapshot);
 
 } // namespace caps

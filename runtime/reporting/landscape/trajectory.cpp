@@ -9,7 +9,7 @@
 #include "models/rules/distance.hpp"
 #include "models/training/model_parts.hpp"
 #include "runtime/recording/format/query.hpp"
-#include "runtime/reporting/report/final_models.hpp"
+#include "runtime/recording/format/stored_snapshot.hpp"
 #include "runtime/reporting/report/run_summary.hpp"
 
 #include <ATen/ops/cat.h>
@@ -189,7 +189,7 @@ private:
     for (auto node : nodes) {
       const auto& snapshot
         = std::prev(snapshots_.at(node).upper_bound(when))->second;
-      vectors.push_back(read_vector(file_, snapshot.id));
+      vectors.push_back(vector_of(file_, read_snapshot(file_, snapshot.id)));
       result.step = std::max(result.step, snapshot.step);
     }
     // Servers hold slices of one model, and peers hold whole models to average.

@@ -14,12 +14,10 @@
 #include "runtime/reporting/outputs/checkpoint_files.hpp"
 
 #include <ATen/ops/cat.h>
-#include <ATen/ops/empty.h>
 #include <ATen/ops/zeros.h>
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <cstring>
 #include <utility>
 
 namespace caps {
@@ -47,7 +45,7 @@ std::optional<at::Tensor> last_snapshot(recording_file& file, node_id node,
   latest.bind(int64_t{node}).bind(kind);
   if (!latest.next() || latest.integer(1) < latest.integer(2))
     return std::nullopt;
-  return read_vector(file, latest.number(0));
+  return vector_of(file, read_snapshot(file, latest.number(0)));
 }
 
 void copy_snapshot(const recording_file& file, const at::Tensor& from,
@@ -133,24 +131,6 @@ std::vector<final_model> joined_model(const run_plan& plan,
 }
 
 } // namespace
-
-at::Tensor read_vector(recording_file& file, int64_t id) {
-  auto snapshot = read_snapshot(file, id);
-  auto type = snapshot.content == "float64" ? at::kDouble : at::kFloat;
-  auto width = snapshot.content == "float64" ? sizeof(double) : sizeof(float);
-  if ((snapshot.content != "float32" && snapshot.content != "float64")
-      || snapshot.bytes.size() % width != 0)
-    throw data_error(fmt::format("{}: corrupt recording: the snapshot of node "
-                                 "{} has {} bytes of type '{}'",
-                                 file.path().string(), snapshot.node,
-                                 snapshot.bytes.size(), snapshot.content));
-  auto result = at::empty({static_cast<int64_t>(snapshot.bytes.size() / width)},
-                          at::device(at::kCPU).dtype(type));
-  if (!snapshot.bytes.empty())
-    std::memcpy(result.data_ptr(), snapshot.bytes.data(),
-                snapshot.bytes.size());
-  return result;
-}
 
 std::vector<final_model> read_final_models(const run_plan& plan,
                                            const run_reader& reader) {

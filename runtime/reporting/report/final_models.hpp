@@ -21,12 +21,6 @@ struct final_model {
   at::Tensor buffers;
 };
 
-/// Reads a parameter or buffer snapshot as a 1-D CPU tensor of the recorded
-/// dtype.
-/// @param id the row of the recording's `snapshot` table
-/// @throws data_error if the snapshot is corrupt
-at::Tensor read_vector(recording_file& file, int64_t id);
-
 /// Loads the final models of a run's peers or servers by ascending node ID,
 /// from the checkpoints in its directory or the last snapshots in its
 /// recording. Skips nodes that have none. Of a model in parts, it returns only
