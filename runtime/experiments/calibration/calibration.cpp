@@ -6,7 +6,7 @@
 
 #include "messages/base/errors.hpp"
 #include "runtime/engine/planning/network_plan.hpp"
-#include "runtime/recording/format/recording_file.hpp"
+#include "runtime/recording/replay/recorded_plan.hpp"
 #include "runtime/scenario/node_count.hpp"
 #include "runtime/scenario/overrides.hpp"
 
@@ -201,10 +201,7 @@ calibration calibrate(recording_file& file, loaded_scenario run,
   calibration result{std::move(run.scenario)};
   auto& calibrated = result.scenario;
   auto nodes = count_all_nodes(calibrated);
-  if (nodes != std::ssize(file.nodes()))
-    throw data_error(
-      fmt::format("{}: the recording has {} nodes, but its scenario has {}",
-                  file.path().string(), file.nodes().size(), nodes));
+  check_node_count(file, calibrated);
   // Step times can be read directly from the recording.
   auto measured = measure_run(file);
   result.throughput = measured.throughput;

@@ -99,6 +99,13 @@ run_plan plan_of(recording_file& file, const components& registry,
   return plan;
 }
 
+void check_node_count(const recording_file& file, const scenario& recorded) {
+  if (auto nodes = count_all_nodes(recorded); std::ssize(file.nodes()) != nodes)
+    throw input_error(fmt::format(
+      "{}: the recording has {} nodes, but its scenario yields {} on this host",
+      file.path().string(), file.nodes().size(), nodes));
+}
+
 run_plan plan_without_events_of(recording_file& file,
                                 const components& registry,
                                 setup_phase* setup) {
@@ -108,14 +115,7 @@ run_plan plan_without_events_of(recording_file& file,
     throw data_error(
       fmt::format("{}: the recording contains no scenario", path));
   auto loaded = load_recorded(*text, path, registry);
-  // The scenario may resolve differently on this host. Check the node count
-  // first, so that a crafted file cannot trigger planning for nodes that never
-  // existed.
-  auto nodes = count_all_nodes(loaded.scenario);
-  if (static_cast<int64_t>(file.nodes().size()) != nodes)
-    throw input_error(fmt::format(
-      "{}: the recording has {} nodes, but its scenario yields {} on this host",
-      path, file.nodes().size(), nodes));
+  check_node_count(file, loaded.scenario);
   auto plan = make_plan(std::move(loaded), setup);
   check_data_digest(plan, file.meta(data_digest_key).value_or(""), path);
   if (file.meta("layout") != recording_metadata_of(plan).meta.at("layout"))

@@ -32,6 +32,10 @@ loaded_scenario load_recorded(const std::string& scenario,
                               const std::string& path,
                               const components& registry);
 
+/// Throws `input_error` unless the scenario has as many nodes as its recording.
+/// Call it before planning, which a crafted file could otherwise make costly.
+void check_node_count(const recording_file& file, const scenario& recorded);
+
 /// Rebuilds the plan of a recorded run from the scenario stored in the
 /// recording. Its code must be in `registry` or allowed by `registry.policy`.
 /// @throws input_error if code is not allowed, the recording has no

@@ -12,7 +12,6 @@
 #include "runtime/recording/format/recorded_rows.hpp"
 #include "runtime/reporting/report/csv_reader.hpp"
 #include "runtime/reporting/report/run_summary.hpp"
-#include "runtime/scenario/node_count.hpp"
 #include "runtime/scenario/table_reader.hpp"
 #include "runtime/scenario/toml_file.hpp"
 
@@ -379,15 +378,6 @@ void read_recorded_metadata(recording_file& file, finished_run& to) {
     to.arithmetic = parse_cpu_kernels(*text).text();
 }
 
-/// Guards against building a plan for nodes that the recording does not have.
-void check_nodes(const scenario& scenario, const recording_file& recording) {
-  auto nodes = count_all_nodes(scenario);
-  if (std::ssize(recording.nodes()) != nodes)
-    throw input_error(
-      fmt::format("{}: the recording has {} nodes, but its scenario defines {}",
-                  recording.path().string(), recording.nodes().size(), nodes));
-}
-
 } // namespace
 
 run_reader::run_reader(const fs::path& source) {
@@ -415,7 +405,7 @@ run_plan run_reader::rebuild_plan(const components& registry,
     setup->begin(""); // loading plugins may prompt the user
   auto loaded = load_recorded(run_.scenario, run_.source.string(), registry);
   if (recording_ != nullptr)
-    check_nodes(loaded.scenario, *recording_);
+    check_node_count(*recording_, loaded.scenario);
   loaded.scenario.compute_on_cpu();
   auto plan = make_plan(std::move(loaded), setup);
   if (recording_ != nullptr)
