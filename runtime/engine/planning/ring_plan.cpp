@@ -8,8 +8,6 @@
 #include "actors/membership/view_graph.hpp"
 #include "runtime/engine/planning/network_plan.hpp"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <map>
 #include <numeric>

@@ -11,7 +11,6 @@
 #include "runtime/scenario/writer.hpp"
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <numeric>

@@ -9,8 +9,6 @@
 #include "runtime/recording/format/query.hpp"
 #include "runtime/recording/format/timeline/round_index.hpp"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <set>
 #include <utility>
