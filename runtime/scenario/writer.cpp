@@ -190,10 +190,10 @@ public:
 } // namespace
 
 std::string toml_real(double number) {
-  if (std::isinf(number))
-    return number > 0 ? "inf" : "-inf";
   auto text = to_text(number);
-  return text.find_first_of(".e") == std::string::npos ? text + ".0" : text;
+  auto looks_like_integer
+    = std::isfinite(number) && text.find_first_of(".e") == std::string::npos;
+  return looks_like_integer ? text + ".0" : text;
 }
 
 std::string toml_string(std::string_view text) {

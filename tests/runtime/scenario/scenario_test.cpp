@@ -9,6 +9,7 @@
 #include "tests/support/files.hpp"
 
 #include <filesystem>
+#include <limits>
 
 namespace scenario_test {
 
@@ -212,6 +213,14 @@ TEST_CASE("every shipped scenario is valid", "[scenario]") {
     ++count;
   }
   CHECK(count > 50);
+}
+
+TEST_CASE("real numbers are written as TOML floats", "[scenario]") {
+  CHECK(toml_real(2) == "2.0");
+  CHECK(toml_real(0.25) == "0.25");
+  CHECK(toml_real(1e30) == "1e+30");
+  CHECK(toml_real(-std::numeric_limits<double>::infinity()) == "-inf");
+  CHECK(toml_real(std::numeric_limits<double>::quiet_NaN()) == "nan");
 }
 
 TEST_CASE("a scenario vouches for code only under its key", "[scenario]") {
