@@ -47,7 +47,9 @@ if(CAPS_SANITIZE)
   target_compile_options(caps_options INTERFACE
     -fsanitize=${CAPS_SANITIZE} -fno-sanitize=null,vptr -fno-omit-frame-pointer
     # GCC reports false positives in std::regex under sanitizers.
-    $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>)
+    $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>
+    # Clang reports each loop that it cannot vectorize because of the checks.
+    $<$<CXX_COMPILER_ID:Clang>:-Wno-pass-failed>)
   target_link_options(caps_options INTERFACE -fsanitize=${CAPS_SANITIZE})
   # GCC's "undefined" leaves out conversions of floats that no integer can hold.
   if(CAPS_SANITIZE MATCHES "undefined")
