@@ -24,7 +24,7 @@ const hierarchy = recording("slow client", "protocols/hierarchical_fedavg", [
 ]);
 const browser = await launch();
 for (const [name, runs, link, colorScheme, key] of [
-  ["hierarchy", [hierarchy], "#event=1400&node=20", "light", ""],
+  ["hierarchy", [hierarchy], "#event=1380&node=20", "light", ""],
   ["ring3", [fork], "#event=1815&node=1", "light", ""],
   ["async", [servers], "#event=300&metric=loss&metric=staleness", "dark", "w"],
 ]) {
