@@ -62,7 +62,8 @@ def adamw(model):
 def log_requests(path, model):
     """Appends a line for each request, with the device and what it has copied and read.
 
-    A file "die-N" makes an executor exit at the request that would write line N.
+    A file "die-METHOD-N" makes an executor exit at the first request of that method that would
+    write line N or a later one.
     """
     emulator = sys.modules.get("emulated_accelerator")
     # A task has no reference to its executor, so find it on the call stack.
@@ -72,8 +73,8 @@ def log_requests(path, model):
     dispatch = executor.dispatch
 
     def logged(method, *arguments):
-        for trigger in Path().glob("die-*"):
-            if len(Path(path).read_text().splitlines()) >= int(trigger.name[4:]):
+        for trigger in Path().glob(f"die-{method}-*"):
+            if len(Path(path).read_text().splitlines()) >= int(trigger.name.split("-")[-1]):
                 with contextlib.suppress(FileNotFoundError):  # another executor was first
                     trigger.unlink()
                     os._exit(1)

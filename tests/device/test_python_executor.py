@@ -231,8 +231,10 @@ def test_evictions_change_no_bit(name):
 def test_resume_repairs_the_loss_of_a_device(name):
     settings = [f"protocol.name={name}", *every(name, 24), "recording.snapshot_every=4"]
     whole = Run("whole", *settings, executors=2)
-    steps = [index for index, request in enumerate(whole.requests) if request["steps"]]
-    lost = Run("lost", *settings, executors=2, dies_at=steps[len(steps) * 2 // 3])
+    # An executor that only computes gradients holds nothing, and would simply be replaced.
+    method = "train" if name == "diloco" else "optimizer_step"
+    updates = [index for index, request in enumerate(whole.requests) if request["method"] == method]
+    lost = Run("lost", *settings, executors=2, dies_at=f"{method}-{updates[len(updates) * 2 // 3]}")
     assert "with 'resume'" in " ".join(lost.output.split())
     lost.assert_close(whole)
     for weights in lost.saved.values():  # not whatever the host's memory held
@@ -243,7 +245,7 @@ def test_the_loss_of_a_device_after_training_costs_nothing():
     settings = ["protocol.name=diloco", *every("diloco", 8)]
     whole = Run("whole", *settings)
     methods = [request["method"] for request in whole.requests]
-    Path(f"die-{len(methods) - 1 - methods[::-1].index('state_dict')}").touch()
+    Path(f"die-state_dict-{len(methods) - 1 - methods[::-1].index('state_dict')}").touch()
     Run("lost", *settings).assert_close(whole)
     assert not list(Path().glob("die-*"))
 
