@@ -33,7 +33,7 @@ struct option_text {
   std::string initial;
   std::string doc;
 
-  bool operator==(const option_text&) const = default;
+  auto operator<=>(const option_text&) const = default;
 };
 
 /// Appends the allowed range to a type's name, as in "number in (0, 1]".
@@ -195,13 +195,27 @@ public:
   std::string out;
 
 private:
+  /// Only names a key that an earlier table declares alike, as [[node]] does
+  /// with the keys of [compute].
   void section(const std::string& title, std::string_view doc,
                const body& options) {
     option_collector collector;
     options(collector);
-    fmt::format_to(std::back_inserter(out), "### {}\n\n{}\n\n{}\n", title, doc,
-                   markdown_table(collector.options));
+    std::vector<option_text> own;
+    std::map<std::string, std::vector<std::string>> repeated;
+    for (const auto& option : collector.options) {
+      if (auto [first, is_new] = first_titles_.emplace(option, title); is_new)
+        own.push_back(option);
+      else
+        repeated[first->second].push_back(option.name);
+    }
+    out += fmt::format("### {}\n\n{}\n\n{}\n", title, doc, markdown_table(own));
+    for (const auto& [table, names] : repeated)
+      out += fmt::format("It also has these keys of {}: `{}`.\n\n", table,
+                         join(names, "`, `"));
   }
+
+  std::map<option_text, std::string> first_titles_;
 };
 
 /// Documents the components of one kind. An option that several of them declare

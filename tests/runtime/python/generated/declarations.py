@@ -140,6 +140,9 @@ class Declarations:
                 section = found[1], None
             elif line.startswith("[Shared options]"):
                 shared_names[section] = re.findall(r"`(\w+)`", line)
+            elif found := re.match(r"It also has these keys of \[+(\w+)", line):
+                for name in re.findall(r"`(\w+)`", line):
+                    self._keys[section][name] = self._keys[found[1]][name]
             elif found := re.match(r"### (\[*)(\w+)", line):
                 section = found[2] if found[1] else ""
                 self.tables.append(section)
