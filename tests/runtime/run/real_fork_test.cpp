@@ -9,6 +9,7 @@
 
 #include <csignal>
 #include <map>
+#include <sstream>
 #include <string>
 #include <vector>
 
@@ -118,16 +119,23 @@ TEST_CASE("the fork of a real-clock run can slow down a link", "[real_fork]") {
   REQUIRE(sandbox.train({"--processes", "3", "--set", "training.epochs=6"}).code
           == 0);
   auto at = events_in(sandbox, "out/run.caps") / 2;
-  REQUIRE(fork(sandbox, "out/run.caps", at, "usual").code == 0);
   auto got
     = fork(sandbox, "out/run.caps", at, "slow",
            {"--set", "edge=[{from=0, to=1, latency=\"200ms\", trace=\"\"}]"});
   INFO(got.err);
   REQUIRE(got.code == 0);
-  auto seconds = [&](const char* folder) {
-    return summary_in(sandbox / folder)["virtual_seconds"].get<double>();
-  };
-  CHECK(seconds("slow") > seconds("usual") + 1);
+  got = sandbox.caps({"replay", "slow/run.caps", "--command",
+                      "export events edge.jsonl source = 0 and destination = 1 "
+                      "and cause > "
+                        + std::to_string(at)});
+  REQUIRE(got.code == 0);
+  std::istringstream lines{read_text(sandbox / "edge.jsonl")};
+  REQUIRE(!lines.view().empty());
+  for (std::string line; std::getline(lines, line);) {
+    auto event = nlohmann::json::parse(line);
+    CHECK(event["time"].get<int64_t>() - event["sent"].get<int64_t>()
+          >= 200'000'000);
+  }
   got = fork(sandbox, "out/run.caps", at, "no", {"--set", "link.latency=20ms"});
   CHECK_THAT(got.err, contains("or set trace = ") && !contains("--at start"));
 }
