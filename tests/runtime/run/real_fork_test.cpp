@@ -9,7 +9,6 @@
 
 #include <csignal>
 #include <map>
-#include <sstream>
 #include <string>
 #include <vector>
 
@@ -124,18 +123,13 @@ TEST_CASE("the fork of a real-clock run can slow down a link", "[real_fork]") {
            {"--set", "edge=[{from=0, to=1, latency=\"200ms\", trace=\"\"}]"});
   INFO(got.err);
   REQUIRE(got.code == 0);
-  got = sandbox.caps({"replay", "slow/run.caps", "--command",
-                      "export events edge.jsonl source = 0 and destination = 1 "
-                      "and cause > "
-                        + std::to_string(at)});
-  REQUIRE(got.code == 0);
-  std::istringstream lines{read_text(sandbox / "edge.jsonl")};
-  REQUIRE(!lines.view().empty());
-  for (std::string line; std::getline(lines, line);) {
-    auto event = nlohmann::json::parse(line);
-    CHECK(event["time"].get<int64_t>() - event["sent"].get<int64_t>()
-          >= 200'000'000);
-  }
+  auto query = "print count(*) as messages, min(time - sent) as latency at "
+               "source = 0 and destination = 1 and cause > "
+               + std::to_string(at);
+  auto edge = answer_of(sandbox.caps(
+    {"replay", "slow/run.caps", "--json", "--command", query}))["rows"][0];
+  REQUIRE(edge["messages"].get<int64_t>() > 0);
+  CHECK(edge["latency"].get<int64_t>() >= 200'000'000);
   got = fork(sandbox, "out/run.caps", at, "no", {"--set", "link.latency=20ms"});
   CHECK_THAT(got.err, contains("or set trace = ") && !contains("--at start"));
 }
