@@ -11,8 +11,8 @@ The runtime embeds this package under another name, so all imports within it are
 import sys
 
 # The check is here because an executor does not run the `__init__.py` of `caps_runtime`.
-if sys.version_info < (3, 13):  # noqa: UP036
+if sys.version_info < (3, 12):  # noqa: UP036
     raise ImportError(
-        f"caps_runtime needs Python 3.13 or later, but found {sys.version.split()[0]} at "
+        f"caps_runtime needs Python 3.12 or later, but found {sys.version.split()[0]} at "
         f"{sys.executable}; set CAPS_PYTHON to a newer interpreter"
     )
