@@ -1,32 +1,28 @@
 # Third-party libraries, all through imported targets, so that their headers
-# are SYSTEM. bootstrap lists their Debian packages, and environment.yml their
-# conda-forge packages.
+# are SYSTEM. toolchain.yml lists their packages.
 
-# CAPS_CONDA_PREFIX is the conda environment that provides the compiler, if any.
-# That compiler has its own glibc, so the system's libraries must not be found.
-get_filename_component(CAPS_CONDA_PREFIX "${CMAKE_CXX_COMPILER}/../.." ABSOLUTE)
-if(EXISTS "${CAPS_CONDA_PREFIX}/conda-meta")
-  execute_process(COMMAND "${CMAKE_CXX_COMPILER}" -print-sysroot
-    OUTPUT_VARIABLE caps_sysroot OUTPUT_STRIP_TRAILING_WHITESPACE)
-  list(APPEND CMAKE_FIND_ROOT_PATH "${CAPS_CONDA_PREFIX}" "${caps_sysroot}")
-  list(PREPEND CMAKE_PREFIX_PATH "${CAPS_CONDA_PREFIX}")
-  foreach(kind INCLUDE LIBRARY PACKAGE)
-    set(CMAKE_FIND_ROOT_PATH_MODE_${kind} ONLY)
-  endforeach()
-  # RPATH, unlike RUNPATH, has priority over the LD_LIBRARY_PATH of a cluster's
-  # modules.
-  add_link_options(LINKER:--disable-new-dtags)
-  set(caps_python_prefix "${CAPS_CONDA_PREFIX}")
-else()
-  set(CAPS_CONDA_PREFIX "")
-  # Beside Debian's libraries, bootstrap's environment provides only Python. Its
-  # LibTorch and Protobuf must not be found, even if it is on PATH.
-  set(caps_python_prefix "${PROJECT_SOURCE_DIR}/build/conda")
-  list(APPEND CMAKE_IGNORE_PREFIX_PATH "${caps_python_prefix}")
-  list(APPEND CMAKE_IGNORE_PATH "${caps_python_prefix}/bin")
+file(REAL_PATH "${CMAKE_CXX_COMPILER}" caps_compiler)
+get_filename_component(caps_compiler_prefix "${caps_compiler}/../.." ABSOLUTE)
+set(CAPS_TOOLCHAIN "${caps_compiler_prefix}" CACHE PATH "The environment of cmake/toolchain.yml")
+if(NOT EXISTS "${CAPS_TOOLCHAIN}/include/caf/config.hpp")
+  message(FATAL_ERROR "${CMAKE_CXX_COMPILER} is not the compiler that ./bootstrap installs. Run "
+    "./bootstrap run, put build/tools on PATH, unset CXX, and configure with --fresh.")
 endif()
+# The toolchain has its own glibc, so the system's libraries must not be found.
+list(APPEND CMAKE_FIND_ROOT_PATH "${CAPS_TOOLCHAIN}"
+  "${CAPS_TOOLCHAIN}/x86_64-conda-linux-gnu/sysroot")
+list(PREPEND CMAKE_PREFIX_PATH "${CAPS_TOOLCHAIN}")
+foreach(kind INCLUDE LIBRARY PACKAGE)
+  set(CMAKE_FIND_ROOT_PATH_MODE_${kind} ONLY)
+endforeach()
+
+# The default Python of bootstrap.
+set(caps_default_python "${PROJECT_SOURCE_DIR}/build/conda/bin/python3")
+set(CAPS_PYTHON "${caps_default_python}"
+  CACHE FILEPATH "The interpreter whose PyTorch the program is built against")
 # The program finds its default interpreter through this link.
-file(CREATE_LINK "${caps_python_prefix}" "${PROJECT_BINARY_DIR}/environment" SYMBOLIC)
+file(CREATE_LINK "${CAPS_PYTHON}" "${PROJECT_BINARY_DIR}/interpreter" SYMBOLIC)
+include(caps_torch)
 
 find_package(CAF 0.17.6 REQUIRED COMPONENTS io)
 find_package(CURL REQUIRED)
@@ -37,21 +33,14 @@ find_package(fmt REQUIRED)
 find_package(tomlplusplus REQUIRED)
 find_package(CLI11 REQUIRED)
 # conda-forge's package of Boost's headers has no CMake files.
-find_package(Boost 1.74 CONFIG QUIET)
-if(NOT Boost_FOUND)
-  find_path(BOOST_INCLUDE_DIR boost/version.hpp REQUIRED)
-  add_library(Boost::headers INTERFACE IMPORTED)
-  target_include_directories(Boost::headers INTERFACE "${BOOST_INCLUDE_DIR}")
-endif()
+find_path(BOOST_INCLUDE_DIR boost/version.hpp REQUIRED)
+add_library(Boost::headers INTERFACE IMPORTED)
+target_include_directories(Boost::headers INTERFACE "${BOOST_INCLUDE_DIR}")
 find_package(nlohmann_json REQUIRED)
 find_package(OpenSSL 3.0 REQUIRED)
 find_package(SQLite3 3.37 REQUIRED) # strict tables
 find_package(SQLiteCpp REQUIRED)
-# Only Protobuf's own package knows that it needs Abseil. Debian 12 has none.
-find_package(Protobuf CONFIG QUIET)
-if(NOT Protobuf_FOUND)
-  find_package(Protobuf 3.12 MODULE REQUIRED)
-endif()
+find_package(Protobuf CONFIG REQUIRED)
 
 # caps_import(name header [find_path options]): the target caps::name for a
 # library without a CMake package.
@@ -99,15 +88,3 @@ function(caps_use_jemalloc target)
     target_link_libraries(${target} PRIVATE caps::jemalloc)
   endif()
 endfunction()
-
-include(caps_torch)
-
-# LibTorch for CUDA needs nvcc, whose release 12 accepts no GCC after 14.
-set(caps_oldest_gcc 16)
-if(TARGET torch_cuda)
-  set(caps_oldest_gcc 14)
-endif()
-if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS caps_oldest_gcc)
-  message(FATAL_ERROR "${CMAKE_CXX_COMPILER} is GCC ${CMAKE_CXX_COMPILER_VERSION}, but GCC "
-    "${caps_oldest_gcc} or later is needed. Unset CXX and run ./bootstrap, which installs it.")
-endif()

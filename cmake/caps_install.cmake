@@ -17,7 +17,7 @@ install(DIRECTORY scenarios DESTINATION ${CMAKE_INSTALL_DATADIR}/caps
 install(DIRECTORY runtime/python/caps_runtime
   DESTINATION ${CMAKE_INSTALL_DATADIR}/caps/runtime/python PATTERN __pycache__ EXCLUDE)
 # The link to the default interpreter; see caps_dependencies.cmake.
-install(FILES ${PROJECT_BINARY_DIR}/environment DESTINATION ${CMAKE_INSTALL_DATADIR}/caps)
+install(FILES ${PROJECT_BINARY_DIR}/interpreter DESTINATION ${CMAKE_INSTALL_DATADIR}/caps)
 
 # The program generates these files, so they always match its options.
 foreach(what IN ITEMS man bash zsh)
@@ -49,4 +49,5 @@ install(FILES
   cmake/FindCAF.cmake
   cmake/caps_plugin.cmake
   cmake/caps_torch.cmake
+  cmake/find_torch.py
   DESTINATION ${caps_package})

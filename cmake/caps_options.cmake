@@ -86,10 +86,6 @@ endfunction()
 # matching options, so the targets of one optimization level share the result.
 # -O0 is the level of the tests.
 function(caps_precompile target flag)
-  # Clang must see another header first; see caps_torch.cmake.
-  if(NOT CMAKE_CXX_COMPILER_ID STREQUAL GNU)
-    return()
-  endif()
   set(shared caps_precompiled${flag})
   if(NOT TARGET ${shared})
     set(source ${CMAKE_CURRENT_BINARY_DIR}/precompiled${flag}.cpp)

@@ -14,9 +14,7 @@ endfunction()
 # caps_set_test_environment(name...): applies the environment defined in
 # tests/CMakeLists.txt.
 function(caps_set_test_environment)
-  set_tests_properties(${ARGN} PROPERTIES
-    ENVIRONMENT "${caps_test_environment}"
-    ENVIRONMENT_MODIFICATION LD_LIBRARY_PATH=path_list_prepend:${caps_test_libraries})
+  set_tests_properties(${ARGN} PROPERTIES ENVIRONMENT "${caps_test_environment}")
   set_property(TEST ${ARGN} APPEND PROPERTY FIXTURES_REQUIRED fork_servers)
 endfunction()
 
@@ -28,11 +26,10 @@ function(caps_test_without_forks)
 endfunction()
 
 # caps_test_without_shortcuts(name...): runs these tests as users run the
-# program, with the real libraries, with fsync and without fork servers.
+# program, with fsync and without fork servers.
 function(caps_test_without_shortcuts)
   caps_test_without_forks(${ARGN})
-  set_property(TEST ${ARGN} APPEND PROPERTY ENVIRONMENT_MODIFICATION
-    LD_LIBRARY_PATH=reset: LD_PRELOAD=unset:)
+  set_property(TEST ${ARGN} APPEND PROPERTY ENVIRONMENT_MODIFICATION LD_PRELOAD=unset:)
 endfunction()
 
 # caps_test_program(name [PREFIX text] [PRECOMPILE] LINK ...): a Catch2 program.
@@ -43,7 +40,7 @@ function(caps_test_program name)
     string(REGEX REPLACE "^tests_" "" ARG_PREFIX ${name})
   endif()
   add_executable(${name})
-  target_link_libraries(${name} PRIVATE caps_options Catch2::Catch2WithMain ${ARG_LINK})
+  target_link_libraries(${name} PRIVATE caps_options catch_main ${ARG_LINK})
   caps_optimize(${name} -O0)
   if(ARG_PRECOMPILE)
     caps_precompile(${name} -O0)
@@ -66,13 +63,8 @@ function(caps_test)
   get_filename_component(stem ${ARG_FILE} NAME_WE)
   string(REGEX REPLACE "_test$" "" tag ${stem})
   get_target_property(layer ${ARG_PROGRAM} CAPS_TEST_PREFIX)
-  # Catch2 3 fails by default if no case has the tag.
-  set(warn "")
-  if(Catch2_VERSION VERSION_LESS 3)
-    set(warn --warn NoTests)
-  endif()
   add_test(NAME ${layer}.${tag} COMMAND sh ${PROJECT_SOURCE_DIR}/tests/support/run_cases.sh
-    $<TARGET_FILE:${ARG_PROGRAM}> ${tag} ${warn})
+    $<TARGET_FILE:${ARG_PROGRAM}> ${tag} --warn NoTests)
   caps_test_timeout(${layer}.${tag} ${ARG_TIMEOUT})
   set_tests_properties(${layer}.${tag} PROPERTIES LABELS "${layer};${ARG_LABELS}")
   caps_set_test_environment(${layer}.${tag})

@@ -1,6 +1,6 @@
-# Provides dependencies from conda-forge: either all of them, plus the two
-# libraries that conda-forge lacks, or only the tools and the Python that are too
-# old in Debian. Sourced by bootstrap, whose functions and variables it uses.
+# Provides dependencies from conda-forge: the toolchain with the C++ libraries,
+# of which it builds the two that conda-forge lacks, and a Python with PyTorch.
+# Sourced by bootstrap, whose functions and variables it uses.
 
 # setup_script(name [arguments]): runs cmake/name.py. RHEL 8 may have only the
 # interpreter of its own tools.
@@ -75,82 +75,31 @@ refuse_spaces() {
     || die "conda-forge's compiler cannot work in '$path'; move the clone to a path without spaces"
 }
 
-# link_python_package(prefix): like an editable installation of the Python package.
-link_python_package() {
+# Creates and activates the toolchain. Users put build/tools on their PATH.
+use_toolchain() {
+  local prefix=$release/toolchain
+  refuse_spaces "$prefix"
+  setup_script conda_environment "$prefix" --file "$root/cmake/toolchain.yml"
+  activate_conda "$prefix"
+  build_from_archive libcsv "$prefix"
+  build_from_archive caf "$prefix" -O2
+  [[ -L $release/tools ]] || { rm -rf "$release/tools" && ln -s toolchain/bin "$release/tools"; }
+}
+
+# Provides the default Python, and links the Python package into it, like an
+# editable installation.
+provide_python() {
   local site
-  site=$("$1/bin/python3" -I -c 'import site; print(site.getsitepackages()[0])')
+  setup_script conda_environment "$release/conda" --file "$root/environment.yml"
+  site=$("$release/conda/bin/python3" -I -c 'import site; print(site.getsitepackages()[0])')
   [[ -s $site/caps_runtime.pth ]] || echo "$root/runtime/python" >"$site/caps_runtime.pth"
 }
 
-# use_conda(prefix [further or replaced package specifications]): creates and
-# activates the environment for a build.
-use_conda() {
-  refuse_spaces "$1"
-  setup_script conda_environment "$1" --add "${@:2}"
-  activate_conda "$1"
-  build_from_archive libcsv "$1"
-  build_from_archive caf "$1" -O2
-  link_python_package "$1"
-}
-
-# use_conda_cuda(prefix): the same with a CUDA build of PyTorch, the older GCC
-# and Python that it requires, and the toolkit that its CMake package looks for.
-use_conda_cuda() {
-  local cuda=12.9
-  # Hide the toolkits of loaded modules.
-  unset CUDACXX CUDAHOSTCXX CUDAToolkit_ROOT CUDA_BIN_PATH CUDA_HOME CUDA_PATH CUDA_ROOT MKLROOT
-  # A login node has no driver whose version the solver could detect.
-  CONDA_OVERRIDE_CUDA=$cuda use_conda "$1" 'pytorch=2.10.0=cuda129_mkl*' \
-    'libblas=3.11.0=*mkl' gxx_impl_linux-64=14.4 python=3.13 \
-    cuda-{libraries-dev,nvcc,nvtx-dev,version}=$cuda
-}
-
-# has_version(oldest command [arguments]): tests the first version that it prints.
-has_version() {
-  local found
-  found=$("${@:2}" 2>/dev/null | grep -Eo '[0-9]+([.][0-9]+)*' | sed -n 1p) \
-    && printf '%s\n' "$1" "$found" | sort --check=quiet --version-sort
-}
-
-# provide_tool(package programs...): installs a package of environment.yml, and
-# links its programs into build/tools. Each package has an environment of its
-# own, which is not on PATH, so that CMake does not find libraries there.
-provide_tool() {
-  local prefix=$release/conda-${1%%_*} program
-  setup_script conda_environment "$prefix" --only "$1"
-  mkdir -p "$release/tools"
-  PATH=$release/tools:$PATH
-  for program in "${@:2}"; do
-    ln -sfn "$prefix/bin/$program" "$release/tools/$program"
-  done
-}
-
-# Installs conda-forge's GCC as build/tools/c++, for a build on Debian's libraries.
-provide_compiler() {
-  refuse_spaces "$release"
-  provide_tool gxx_impl_linux-64
-  # Debian's libraries need Debian's glibc, and not the compiler's own.
-  local script
-  script=$(printf '#!/usr/bin/env bash\nexec %q --sysroot=/ "$@"' \
-    "$release/conda-gxx/bin/x86_64-conda-linux-gnu-g++")
-  # ccache would take a rewritten file for another compiler.
-  [[ $(cat "$release/tools/c++" 2>/dev/null) == "$script" ]] \
-    || install /dev/stdin "$release/tools/c++" <<<"$script"
-}
-
-# Provides the compiler and CMake, unless those of the caller are new enough.
-provide_build_tools() {
-  local own_path=$PATH
-  [[ ${CXX:-} ]] || has_version 16 c++ -dumpfullversion || provide_compiler
-  PATH=$own_path has_version 4.4 cmake --version || provide_tool cmake cmake ctest
-}
-
-# Provides Python for a build on Debian's libraries. PyPI's PyTorch would bring
-# several gigabytes of CUDA.
-provide_python() {
-  setup_script conda_environment "$release/conda" --only cloudpickle jinja2 libblas \
-    matplotlib-base networkx numpy optuna pandas pillow pip psutil pytest python pytorch safetensors
-  link_python_package "$release/conda"
+# Provides Node.js for the viewer, unless that of the caller is new enough.
+provide_node() {
+  [[ $(node --version 2>/dev/null) =~ ^v([0-9]+) ]] && ((BASH_REMATCH[1] >= 26)) && return
+  setup_script conda_environment "$release/conda-nodejs" nodejs=26
+  ln -sf "$release"/conda-nodejs/bin/{node,npm,npx} "$release/tools"
 }
 
 # Downloads the dataset of the examples, unless it is installed.

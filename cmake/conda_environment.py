@@ -1,4 +1,4 @@
-"""Creates a conda-forge environment from environment.yml, unless it is up to date.
+"""Creates a conda-forge environment, unless it is up to date.
 
 Runs on the system's interpreter, so it uses only the standard library of Python 3.6.
 """
@@ -17,7 +17,7 @@ from pathlib import Path
 
 from release_archives import SetupError, fetch, output_of, say
 
-ENVIRONMENT_FILE = Path(__file__).resolve().parent.parent / "environment.yml"
+TOOLCHAIN_FILE = Path(__file__).resolve().with_name("toolchain.yml")
 
 # A script that installs micromamba from conda-forge with the library py-rattler. Its argument is
 # the directory that holds py-rattler, and that receives bin/micromamba.
@@ -35,31 +35,15 @@ os._exit(0)  # its threads can outlive the interpreter
 """
 
 
-def by_name(specs):
-    """Indexes specifications such as "cmake>=3.20" by package name."""
-    return {re.split(r"[=<>!~ \[]", spec)[0]: spec for spec in specs}
-
-
-def pinned_packages():
-    dependencies = ENVIRONMENT_FILE.read_text("utf-8").partition("\ndependencies:")[2]
-    return by_name(re.findall(r"^ *- *([^#\n]*[^#\s])", dependencies, re.MULTILINE))
-
-
-def select_packages(only, additions):
-    """Returns the pinned specifications of `only`, or all if it is empty, with `additions`.
-
-    An addition replaces the pin of the same package.
-    """
-    pins = pinned_packages()
-    for name in only:
-        if name not in pins:
-            raise SetupError(f"{ENVIRONMENT_FILE} has no package '{name}'")
-    return sorted({**{name: pins[name] for name in only or pins}, **by_name(additions)}.values())
+def listed_packages(file):
+    """Returns the specifications, such as "cmake=4.4", of an environment file."""
+    dependencies = file.read_text("utf-8").partition("\ndependencies:")[2]
+    return re.findall(r"^ *- *([^#\n]*[^#\s])", dependencies, re.MULTILINE)
 
 
 def check_system():
     """Raises SetupError unless this is x86_64 with a glibc as new as the pinned sysroot's."""
-    oldest = re.search(r"2\.(\d+)", pinned_packages()["sysroot_linux-64"])
+    oldest = re.search(r"(?<=sysroot_linux-64=)2\.(\d+)", TOOLCHAIN_FILE.read_text("utf-8"))
     try:
         library = os.confstr("CS_GNU_LIBC_VERSION") or "no glibc"
     except (OSError, ValueError):
@@ -149,7 +133,7 @@ def install_packages(prefix, packages, cache):
 def pin_torch_for_pip(prefix):
     """Configures the environment's pip to keep the installed version of PyTorch.
 
-    If pip replaced PyTorch, it would delete the CMake package of LibTorch, which the build needs.
+    The program is compiled for that release, and does not start with another.
     """
     constraints, config = prefix / "pip-constraints.txt", prefix / "pip.conf"
     for record in prefix.glob("conda-meta/pytorch-[0-9]*.json"):
@@ -187,11 +171,12 @@ def create(prefix, packages):
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("prefix", type=Path, help="the directory of the environment")
-    parser.add_argument("--only", nargs="+", default=[], help="names of the packages to install")
-    parser.add_argument("--add", nargs="*", default=[], help="further or replaced specifications")
+    parser.add_argument("packages", nargs="*", help="specifications of packages")
+    parser.add_argument("--file", type=Path, help="an environment file with further packages")
     options = parser.parse_args()
     try:
-        create(options.prefix.resolve(), select_packages(options.only, options.add))
+        listed = listed_packages(options.file) if options.file else []
+        create(options.prefix.resolve(), sorted(options.packages + listed))
         pin_torch_for_pip(options.prefix.resolve())
     except (SetupError, OSError) as error:
         sys.exit(f"bootstrap: error: {error}")

@@ -107,6 +107,7 @@ caps_sources(models GROUP data
   io/weights.cpp)
 
 caps_sources(models GROUP nets
+  kernels/device/cuda_library.cpp
   kernels/device/device.cpp
   kernels/device/thread_stream.cpp
   nets/built_in_nets.cpp

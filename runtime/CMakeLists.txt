@@ -17,7 +17,7 @@ endforeach()
 
 # Plugins resolve their symbols against the program, so it exports every
 # function of the libraries whose headers are installed.
-add_executable(caps_runtime_program cli/main.cpp)
+add_executable(caps_runtime_program cli/main.cpp cli/torch_release.cpp)
 set_target_properties(caps_runtime_program PROPERTIES
   OUTPUT_NAME caps_runtime
   ENABLE_EXPORTS ON

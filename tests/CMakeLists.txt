@@ -1,24 +1,19 @@
 # One test program per layer and one ctest entry per test file, so that LibTorch
 # is loaded (half a second) only once per file.
 find_package(Catch2 REQUIRED)
-# conda-forge has only the header.
-if(NOT TARGET Catch2::Catch2WithMain)
-  file(CONFIGURE OUTPUT catch_main.cpp
-    CONTENT "#define CATCH_CONFIG_MAIN\n#include <catch2/catch.hpp>\n")
-  add_library(catch_main STATIC ${CMAKE_CURRENT_BINARY_DIR}/catch_main.cpp)
-  add_library(Catch2::Catch2WithMain ALIAS catch_main)
-  target_link_libraries(catch_main PUBLIC Catch2::Catch2)
-  caps_optimize(catch_main -O0)
-endif()
+file(CONFIGURE OUTPUT catch_main.cpp
+  CONTENT "#define CATCH_CONFIG_MAIN\n#include <catch2/catch.hpp>\n")
+add_library(catch_main STATIC ${CMAKE_CURRENT_BINARY_DIR}/catch_main.cpp)
+target_link_libraries(catch_main PUBLIC Catch2::Catch2)
+caps_optimize(catch_main -O0)
 include(caps_test)
-include(caps_empty_libraries)
 
 # OpenBLAS and OpenMP threads of parallel tests would compete for the same cores.
 # The test programs use glibc malloc, which is faster if it keeps freed memory.
 set(caps_test_environment
   OMP_NUM_THREADS=1 OPENBLAS_NUM_THREADS=1 MALLOC_MMAP_THRESHOLD_=33554432
   MALLOC_TRIM_THRESHOLD_=268435456 MALLOC_TOP_PAD_=16777216)
-set(CAPS_TEST_PYTHON ${caps_python_prefix}/bin/python3
+set(CAPS_TEST_PYTHON ${caps_default_python}
   CACHE FILEPATH "Python with the test packages of ./bootstrap")
 # Stand-ins that start the program and the interpreters from fork servers; see
 # support/forking.
@@ -48,15 +43,13 @@ set(CTEST_CUSTOM_POST_TEST [[sh -c 'sort -u skipped.txt | sed "s/^/skipped: /"']
 # The fixture python.pip_install installs the Python package here.
 set(caps_test_venv ${PROJECT_BINARY_DIR}/venv)
 # Disable fsync: test output need not survive a power loss.
-find_library(CAPS_EATMYDATA eatmydata)
+find_library(CAPS_EATMYDATA eatmydata PATHS /usr/lib/x86_64-linux-gnu NO_CMAKE_FIND_ROOT_PATH)
 if(CAPS_EATMYDATA AND NOT CAPS_SANITIZE)
   list(APPEND caps_test_environment LD_PRELOAD=${CAPS_EATMYDATA})
 endif()
 if(CAPS_SANITIZE)
   list(APPEND caps_test_environment CAPS_TEST_SANITIZED=1)
 endif()
-set(caps_test_libraries ${PROJECT_BINARY_DIR}/tests/empty_libraries)
-caps_empty_libraries(${caps_test_libraries})
 
 add_subdirectory(support)
 

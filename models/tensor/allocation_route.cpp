@@ -53,9 +53,7 @@ public:
       routes_, [](const route& entry) { return entry.from->is_spill; });
   }
 
-  // Different LibTorch versions declare different virtual functions, so this
-  // class defines all variants, without `override`.
-  c10::DataPtr allocate(size_t bytes) const {
+  c10::DataPtr allocate(size_t bytes) override {
     if (bytes >= bytes_min_) {
       std::lock_guard lock{mutex_};
       for (const auto& [from, process] : routes_) {
@@ -73,11 +71,7 @@ public:
     return standard_->allocate(bytes);
   }
 
-  c10::DataPtr allocate(size_t bytes) {
-    return std::as_const(*this).allocate(bytes);
-  }
-
-  void copy_data(void* target, const void* origin, size_t bytes) const {
+  void copy_data(void* target, const void* origin, size_t bytes) const override {
     std::memcpy(target, origin, bytes);
   }
 
@@ -106,7 +100,7 @@ private:
   mutable std::mutex mutex_;
   /// The newest route is the first.
   std::vector<route> routes_;
-  mutable std::map<void*, std::shared_ptr<void>> blocks_;
+  std::map<void*, std::shared_ptr<void>> blocks_;
 };
 
 } // namespace

@@ -17,7 +17,6 @@
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
-#include <array>
 #include <cctype>
 #include <cstdlib>
 #include <fstream>
@@ -45,57 +44,50 @@ std::string openblas_core() {
   return name != nullptr ? name() : "";
 }
 
-/// LibTorch exposes its CPU capability only in the text of `show_config`.
 std::string libtorch_kernels() {
-  constexpr std::string_view before = "CPU capability usage: ";
-  auto text = at::show_config();
-  auto begin = text.find(before);
-  if (begin == std::string::npos)
-    return "default";
-  begin += before.size();
-  auto word = text.substr(begin, text.find_first_of("\n,", begin) - begin);
+  auto word = at::get_cpu_capability();
   return word == "AVX2" || word == "AVX512" ? boost::to_lower_copy(word)
                                             : "default";
 }
 
-struct onednn_isa {
-  int number;
-  const char* name;
-};
+/// The values of ONEDNN_MAX_CPU_ISA that this processor supports, in ascending
+/// order.
+std::vector<std::string> onednn_instruction_sets() {
+  const std::pair<const char*, bool> all[] = {
+    {"sse41", __builtin_cpu_supports("sse4.1")},
+    {"avx", __builtin_cpu_supports("avx")},
+    {"avx2", __builtin_cpu_supports("avx2")},
+    {"avx2_vnni", __builtin_cpu_supports("avxvnni")},
+    {"avx512_core", __builtin_cpu_supports("avx512bw")},
+    {"avx512_core_vnni", __builtin_cpu_supports("avx512vnni")},
+    {"avx512_core_bf16", __builtin_cpu_supports("avx512bf16")},
+    {"avx512_core_fp16", __builtin_cpu_supports("avx512fp16")},
+    {"avx512_core_amx", __builtin_cpu_supports("amx-bf16")},
+  };
+  std::vector<std::string> result;
+  for (auto [name, is_supported] : all)
+    if (is_supported)
+      result.emplace_back(name);
+  return result;
+}
 
-/// From dnnl_types.h of oneDNN 2 and 3; the names are values of
-/// ONEDNN_MAX_CPU_ISA.
-constexpr std::array onednn_isas{
-  onednn_isa{0x1, "sse41"},
-  onednn_isa{0x3, "avx"},
-  onednn_isa{0x7, "avx2"},
-  onednn_isa{0xf, "avx2_vnni"},
-  onednn_isa{0x27, "avx512_core"},
-  onednn_isa{0x67, "avx512_core_vnni"},
-  onednn_isa{0xe7, "avx512_core_bf16"},
-  onednn_isa{0x1ef, "avx512_core_fp16"},
-  onednn_isa{0x3e7, "avx512_core_amx"},
-  onednn_isa{0xfef, "avx512_core_amx"},
-};
-
+/// LibTorch hides its oneDNN, which takes the best instruction set that the
+/// environment allows.
 std::string onednn_kernels() {
-  auto isa = find_function<int()>("dnnl_get_effective_cpu_isa");
-  if (isa == nullptr)
-    return "";
-  auto number = isa();
-  auto found = std::ranges::find(onednn_isas, number, &onednn_isa::number);
-  return found != onednn_isas.end() ? found->name
-                                    : fmt::format("{:#x}", number);
+  auto supported = onednn_instruction_sets();
+  if (const auto* limit = std::getenv("ONEDNN_MAX_CPU_ISA"))
+    if (auto name = boost::to_lower_copy(std::string{limit});
+        std::ranges::contains(supported, name))
+      return name;
+  return supported.empty() ? "" : supported.back();
 }
 
 /// Whether the processor has the features that the kernel's name implies.
 bool is_executable(std::string kernel) {
   boost::to_lower(kernel);
-#if defined(__x86_64__)
   auto has = [&](const char* part) { return kernel.contains(part); };
-  // For these extensions, the name does not determine the required features.
   if (has("amx") || has("fp16") || has("bf16") || has("vnni"))
-    return kernel == current_cpu_kernels().onednn;
+    return std::ranges::contains(onednn_instruction_sets(), kernel);
   if (has("avx512") || has("skylakex") || has("cooperlake")
       || has("sapphirerapids"))
     return __builtin_cpu_supports("avx512f")
@@ -107,9 +99,6 @@ bool is_executable(std::string kernel) {
   if (has("avx") || has("sandybridge") || has("bulldozer"))
     return __builtin_cpu_supports("avx");
   return true;
-#else
-  return kernel == "default" || kernel.empty();
-#endif
 }
 
 /// The command line of this process.
@@ -136,8 +125,11 @@ void export_kernels(const cpu_kernels& kernels) {
     setenv("OPENBLAS_CORETYPE", kernels.openblas.c_str(), 1);
   setenv("ATEN_CPU_CAPABILITY", kernels.libtorch.c_str(), 1);
   if (!kernels.onednn.empty())
-    for (auto name : {"ONEDNN_MAX_CPU_ISA", "DNNL_MAX_CPU_ISA"})
-      setenv(name, boost::to_upper_copy(kernels.onednn).c_str(), 1);
+    setenv("ONEDNN_MAX_CPU_ISA", boost::to_upper_copy(kernels.onednn).c_str(),
+           1);
+  // PyPI's PyTorch has MKL in the place of OpenBLAS.
+  if (kernels.onednn == "avx2")
+    setenv("MKL_ENABLE_INSTRUCTIONS", "AVX2", 1);
 }
 
 /// Prepares OpenMP for several threads, which may re-execute the program.

@@ -46,14 +46,14 @@ std::string python_package_parent() {
   return "";
 }
 
-/// Returns the interpreter of the conda environment that bootstrap has created
-/// for this build tree, or for the one that this program was installed from.
+/// Returns the interpreter whose PyTorch this program was built against.
 std::optional<std::string> build_interpreter() {
   std::error_code missing;
-  for (const auto& link : {executable_path().parent_path() / "environment",
-                           installed_path("environment")})
-    if (auto bin = std::filesystem::canonical(link / "bin", missing); !missing)
-      return (bin / "python3").string();
+  for (const auto& link : {executable_path().parent_path() / "interpreter",
+                           installed_path("interpreter")})
+    // Following further links would leave a virtual environment.
+    if (std::filesystem::exists(link, missing))
+      return std::filesystem::read_symlink(link, missing).string();
   return std::nullopt;
 }
 
@@ -95,7 +95,7 @@ std::optional<std::string> interpreter_problem(const std::string& interpreter,
   if (probe.code == 0)
     return std::nullopt;
   return last_error_in(probe.err).value_or(fmt::format(
-    "{} cannot import the package caps_runtime; set CAPS_PYTHON to Python 3.13 "
+    "{} cannot import the package caps_runtime; set CAPS_PYTHON to Python 3.12 "
     "or later, and install the wheel there, or run `pip install .` in a clone",
     interpreter));
 }

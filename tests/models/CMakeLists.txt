@@ -6,9 +6,9 @@ caps_optimize(caps_test_reference -O0)
 # Under sanitizers, GCC reports a false positive in Boost.PropertyTree.
 target_compile_options(caps_test_reference PRIVATE
   $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>)
-target_compile_definitions(caps_test_reference PRIVATE
-  BOOST_BIND_GLOBAL_PLACEHOLDERS
-  CAPS_REFERENCE_FOLDER="${PROJECT_SOURCE_DIR}/tests/reference")
+target_compile_definitions(caps_test_reference PRIVATE BOOST_BIND_GLOBAL_PLACEHOLDERS)
+file(CREATE_LINK ${PROJECT_SOURCE_DIR}/tests/reference ${PROJECT_BINARY_DIR}/tests/reference
+  SYMBOLIC)
 
 caps_test_program(tests_models PRECOMPILE LINK caps::models)
 

@@ -5,9 +5,7 @@
 #include "messages/base/errors.hpp"
 
 #include <ATen/EmptyTensor.h>
-#if __has_include(<ATen/detail/PrivateUse1HooksInterface.h>)
 #include <ATen/detail/PrivateUse1HooksInterface.h>
-#endif
 #include <ATen/native/CPUFallback.h>
 #include <ATen/ops/_reshape_alias_native.h>
 #include <ATen/ops/as_strided_native.h>
@@ -21,7 +19,6 @@
 #include <c10/core/DeviceGuard.h>
 #include <c10/core/impl/DeviceGuardImplInterface.h>
 #include <torch/library.h>
-#include <torch/version.h>
 
 #include <algorithm>
 #include <atomic>
@@ -151,17 +148,12 @@ struct emulated_guard final : c10::impl::DeviceGuardImplInterface {
 
 C10_REGISTER_GUARD_IMPL(PrivateUse1, emulated_guard);
 
-#if __has_include(<ATen/detail/PrivateUse1HooksInterface.h>)
-/// Backend hooks required by newer LibTorch versions.
+/// The hooks that LibTorch requires of a backend.
 struct emulated_hooks final : at::PrivateUse1HooksInterface {
   bool hasPrimaryContext(c10::DeviceIndex) const override { return true; }
-  // These are virtual only in some LibTorch versions.
-  // NOLINTBEGIN(modernize-use-override)
-  bool isBuilt() const { return true; }
-  bool isAvailable() const { return true; }
-  // NOLINTEND(modernize-use-override)
+  bool isBuilt() const override { return true; }
+  bool isAvailable() const override { return true; }
 };
-#endif
 
 /// Synchronizes the host with the current stream.
 void finish() {
@@ -307,14 +299,6 @@ void run_on_cpu(const c10::OperatorHandle& what, torch::jit::Stack* stack) {
   {
     operation device_operation;
     at::native::cpu_fallback(what, stack);
-    // The fallback of LibTorch 1.13 leaves a list of results on the CPU, where
-    // reading them would not count as a copy.
-    if (name == "aten::_foreach_norm") {
-      auto norms = stack->back().toTensorVector();
-      for (auto& norm : norms)
-        norm = norm.to(first.toTensorVector().front().device());
-      stack->back() = norms;
-    }
   }
   if (waits)
     finish();
@@ -340,13 +324,9 @@ TORCH_LIBRARY_IMPL(aten, PrivateUse1, m) {
 
 const auto registered = [] {
   c10::SetAllocator(emulated_device.type(), &allocator);
-#if __has_include(<ATen/detail/PrivateUse1HooksInterface.h>)
   at::RegisterPrivateUse1HooksInterface(new emulated_hooks);
-#if TORCH_VERSION_MAJOR > 2 || TORCH_VERSION_MINOR > 6
-  // Newer autograd versions ignore a backend until its name is registered.
+  // Autograd ignores a backend until its name is registered.
   c10::register_privateuse1_backend("privateuseone");
-#endif
-#endif
   return true;
 }();
 

@@ -6,6 +6,7 @@
 #include "models/kernels/device/device.hpp"
 
 #include "messages/base/errors.hpp"
+#include "models/kernels/device/cuda_library.hpp"
 
 #include <ATen/Context.h>
 #include <ATen/ops/zeros.h>
@@ -16,6 +17,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <atomic>
 #include <charconv>
 #include <cstdlib>
 #include <map>
@@ -33,6 +35,8 @@ constexpr std::string_view cuda = "cuda";
 std::mutex taken_devices_mutex;
 /// The slots of the executors on each device.
 std::map<std::string, std::set<uint64_t>> taken_devices;
+/// The GPU of the built-in models, or -1.
+std::atomic<int> taken_gpu = -1;
 
 /// Returns which of `count` devices the built-in models of this process take.
 c10::DeviceIndex assigned_index(int count) {
@@ -59,9 +63,8 @@ std::optional<int> gpu_number(std::string_view name) {
 }
 
 std::string describe_gpus() {
-  if (!at::detail::getCUDAHooks().hasCUDART())
-    return "this build has no CUDA (see "
-           "runtime/docs/tutorials/installation.md)";
+  if (!cuda_problem().empty())
+    return cuda_problem();
   if (count_gpus() == 0)
     return "CUDA found no GPU (check nvidia-smi and CUDA_VISIBLE_DEVICES)";
   return fmt::format("this machine has {} GPU{}", count_gpus(),
@@ -76,7 +79,11 @@ c10::Device take_device(c10::Device device) {
   auto& settings = at::globalContext();
   settings.setBenchmarkCuDNN(false);
   settings.setDeterministicCuDNN(true);
-  settings.setDeterministicAlgorithms(true, /*warn_only=*/true);
+  // With `warn_only`, fused attention would keep its nondeterministic kernel.
+  settings.setDeterministicAlgorithms(true, /*warn_only=*/false);
+  settings.setDeterministicFillUninitializedMemory(false);
+  if (device.is_cuda())
+    taken_gpu = device.index();
   return device;
 }
 
@@ -125,6 +132,18 @@ std::string describe_devices() {
   return result;
 }
 
+std::string gpu_description() {
+  if (taken_gpu < 0)
+    return "";
+  const auto& hooks = at::detail::getCUDAHooks();
+  auto toolkit = hooks.versionCUDART();
+  auto cudnn = hooks.versionRuntimeCuDNN();
+  return fmt::format("{}, CUDA {}.{}, cuDNN {}.{}.{}",
+                     cuda_device_name(taken_gpu), toolkit / 1000,
+                     toolkit / 10 % 100, cudnn / 10000, cudnn / 100 % 100,
+                     cudnn % 100);
+}
+
 bool autograd_is_fork_safe() {
   return std::ranges::all_of(
     c10::impl::device_guard_impl_registry, [](const auto& entry) {
@@ -138,7 +157,7 @@ bool autograd_is_fork_safe() {
 }
 
 int count_gpus() {
-  return at::hasCUDA() ? at::detail::getCUDAHooks().getNumGPUs() : 0;
+  return at::hasCUDA() ? at::detail::getCUDAHooks().deviceCount() : 0;
 }
 
 c10::Device find_device(const std::string& name) {

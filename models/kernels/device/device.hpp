@@ -33,8 +33,7 @@ struct device_share {
 /// The share of this process, by default all GPUs. Set it before planning.
 device_share& own_device_share();
 
-/// Resolves a device name and enables LibTorch's deterministic algorithms where
-/// available.
+/// Resolves a device name and enables LibTorch's deterministic algorithms.
 /// @param name "cpu", "cuda", "cuda:N", "auto" ("cuda" if there is a GPU, else
 ///   the CPU), or another LibTorch device such as "xpu" or "mps". Without an
 ///   index, `own_device_share` selects the device.
@@ -49,6 +48,10 @@ void note_device(const std::string& name,
 /// Lists the devices that this process and its executors have taken, as in
 /// "cuda:0 (2 executors), cuda:1 (1 executor)". Empty if all use the CPU.
 std::string describe_devices();
+
+/// The GPU that the built-in models of this process have taken, as in "NVIDIA
+/// H200, CUDA 13.0, cuDNN 9.19.0". Empty if there is none.
+std::string gpu_description();
 
 /// Whether forked children can run autograd. If LibTorch has non-CPU devices,
 /// the first backward pass starts threads that do not survive a fork. A run

@@ -22,4 +22,12 @@ set_target_properties(caps_event_messages PROPERTIES
 caps_optimize(caps_event_messages -Og)
 target_compile_features(caps_event_messages PUBLIC cxx_std_20)
 target_include_directories(caps_event_messages SYSTEM PUBLIC ${events_folder})
-target_link_libraries(caps_event_messages PUBLIC protobuf::libprotobuf)
+
+# A LibTorch from conda loads its own release of Protobuf. So ours is static, and
+# invisible outside the program.
+set_property(TARGET protobuf::libprotobuf
+  PROPERTY IMPORTED_LOCATION_RELEASE ${CAPS_TOOLCHAIN}/lib/libprotobuf.a)
+file(CONFIGURE OUTPUT hidden.map CONTENT "{ local: *google?protobuf*; *google_2fprotobuf*; };")
+target_link_options(caps_event_messages INTERFACE LINKER:--exclude-libs,libprotobuf.a
+  LINKER:--version-script,${CMAKE_CURRENT_BINARY_DIR}/hidden.map)
+target_link_libraries(caps_event_messages PUBLIC protobuf::libprotobuf ZLIB::ZLIB)

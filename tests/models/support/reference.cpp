@@ -130,7 +130,9 @@ void add_files(const std::filesystem::path& folder,
 } // namespace
 
 std::filesystem::path reference_folder() {
-  return CAPS_REFERENCE_FOLDER;
+  // A link beside the test program, which may have moved to a GPU's machine.
+  return std::filesystem::read_symlink("/proc/self/exe")
+    .replace_filename("reference");
 }
 
 reference read_reference(const std::filesystem::path& file) {
