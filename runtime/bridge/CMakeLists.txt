@@ -24,6 +24,7 @@ caps_sources(engine GROUP protocols
 
 caps_sources(engine GROUP tasks
   forked_executor.cpp
+  gpu_reports.cpp
   python_optimizer.cpp
   python_task.cpp
   python_training.cpp
@@ -60,7 +61,7 @@ set(executor_files
   protocols/role_link.py
   tasks/__init__.py tasks/functions.py tasks/loss_scaling.py tasks/passes.py
   tasks/per_sample.py tasks/private_failures.py tasks/training.py
-  tasks/executor.py
+  tasks/device_reports.py tasks/executor.py
   transport/__init__.py transport/arena.py transport/channel.py
   transport/channel_wire.py transport/codec.py transport/device_memory.py
   transport/heap.py
@@ -68,7 +69,7 @@ set(executor_files
   transport/tensors.py
   user_code/__init__.py user_code/generators.py user_code/hidden_state.py
   user_code/loading.py user_code/read_log.py user_code/reproducibility.py
-  user_code/sources.py)
+  user_code/sources.py user_code/adaptive_pooling.py user_code/determinism.py)
 list(TRANSFORM executor_files PREPEND _executor/)
 set(patch_files
   __init__.py bypasses.py child/__init__.py child/sitecustomize.py clocks.py

@@ -40,6 +40,28 @@ struct taken_device {
   uint64_t slot = 0;
 };
 
+/// Reports the GPU of a task's model. An executor may send this record before
+/// any other message.
+struct gpu_usage {
+  /// Such as "NVIDIA H200, CUDA 13.0, cuDNN 9.19.0".
+  std::string description{};
+  /// The most memory that PyTorch has reserved there so far.
+  int64_t peak_bytes = 0;
+};
+
+/// Reports that training has used an operator without a deterministic kernel.
+/// An executor may send this record before any other message.
+struct nondeterministic_operator {
+  std::string name{};
+};
+
+/// Replaces the reply if a pass of a private run has made the GPU unusable, as
+/// a device-side assertion does. The executor then exits.
+struct failed_pass {
+  /// Identifies the pass in `task_wire::begin_job`.
+  uint64_t id = 0;
+};
+
 /// The reply to a request without a result.
 struct done {};
 

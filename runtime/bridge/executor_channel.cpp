@@ -5,6 +5,7 @@
 
 #include "messages/base/options.hpp"
 #include "models/kernels/device/device.hpp"
+#include "runtime/bridge/gpu_reports.hpp"
 #include "runtime/os/file_descriptors.hpp"
 #include "runtime/os/idle_timeout.hpp"
 #include "runtime/os/memory_meter.hpp"
@@ -102,6 +103,18 @@ wire_reader executor_channel::next_message() {
       note_device(name, slot);
       continue;
     }
+    if (received.holds<channel_wire::gpu_usage>()) {
+      auto usage = received.as<channel_wire::gpu_usage>();
+      note_task_gpu(usage.description, usage.peak_bytes);
+      continue;
+    }
+    if (received.holds<channel_wire::nondeterministic_operator>()) {
+      note_nondeterministic_operator(
+        received.as<channel_wire::nondeterministic_operator>().name);
+      continue;
+    }
+    if (received.holds<channel_wire::failed_pass>())
+      throw failed_pass_error(received.as<channel_wire::failed_pass>().id);
     if (!received.holds<channel_wire::loaded_source>())
       return received;
     auto [path, content] = received.as<channel_wire::loaded_source>();

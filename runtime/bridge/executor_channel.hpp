@@ -36,6 +36,16 @@ public:
   using input_error::input_error;
 };
 
+/// A pass of a private run has made an executor's GPU unusable. A new executor
+/// can repeat the job without that pass.
+class failed_pass_error : public executor_lost_error {
+public:
+  explicit failed_pass_error(uint64_t pass)
+    : executor_lost_error("a pass has failed on the GPU"), id(pass) {}
+
+  uint64_t id;
+};
+
 /// Calls `attempt`, and repeats the call with a warning whenever it throws
 /// `executor_exit_error`. A repeated attempt must start a new executor.
 /// Timeouts and exceptions of Python code are not retried.

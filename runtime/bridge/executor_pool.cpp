@@ -74,12 +74,19 @@ void python_executor_pool::fetch(const at::Tensor& vector) {
 }
 
 void python_executor_pool::attempt(slot& taken, const job_function& job) {
-  for (;;) {
+  for (std::vector<uint64_t> failed_passes;;) {
     try {
-      taken.executor->begin_job();
+      taken.executor->begin_job(failed_passes);
       return job(*taken.executor);
     } catch (const device_full_error&) {
       // Each repetition evicts more, until the executor reports a plain error.
+    } catch (const failed_pass_error& e) {
+      // There is no limit on these repetitions: giving up would reveal how many
+      // samples fail.
+      failed_passes.push_back(e.id);
+      taken.executor.reset();
+      residents().lose(taken.index, e.what());
+      taken.executor = start_executor(taken.index);
     } catch (const executor_lost_error& e) {
       taken.executor.reset();
       // Only a job that needs one of its vectors fails for that reason.

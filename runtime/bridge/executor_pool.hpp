@@ -36,8 +36,8 @@ public:
   /// Calls `job` with exclusive use of an executor. If the executor exits, the
   /// job is repeated with a new one (see `retry_on_executor_exit`), so an
   /// interrupted job must leave its inputs unchanged. It is also repeated if
-  /// the GPU was full. If the executor's GPU had the only copy of any vector,
-  /// the job fails instead.
+  /// the GPU was full, and after a `failed_pass_error`. If the executor's GPU
+  /// had the only copy of any vector, the job fails instead.
   ///
   /// Once a job has ended with `executor_lost_error`, later jobs of the same
   /// `kind` fail at once instead of hanging in turn. Other kinds get a new

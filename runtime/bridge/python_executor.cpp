@@ -25,6 +25,8 @@ python_executor::python_executor(const python_executor_config& config,
   auto reply = channel_.next_message();
   description_ = reply.as<task_wire::description>();
   description_hash_ = std::hash<std::string_view>{}(reply.bytes());
+  is_private_ = config.settings.privacy_level != "none"
+                || description_.privacy.has_value();
   for (int64_t count = 0; const auto& parameter : description_.parameters) {
     positions_[parameter.name] = {count++, numel_};
     numel_ += c10::multiply_integers(parameter.shape);
@@ -39,10 +41,10 @@ std::chrono::nanoseconds python_executor::time_limit(int64_t batches) const {
   return bounded_duration(timeout_ * static_cast<double>(batches));
 }
 
-void python_executor::begin_job() {
+void python_executor::begin_job(const std::vector<uint64_t>& failed_passes) {
   if (!description_.is_on_device)
     return;
-  job_.emplace();
+  job_ = task_wire::begin_job{.failed_passes = failed_passes};
   for (const auto& vector : residents_->held_by(index_))
     job_->kept.push_back(heap_->find(vector).value().offset);
 }
@@ -56,7 +58,8 @@ void python_executor::keep(const shared_vector& result,
                            std::optional<resident_vectors::series> kind) {
   if (!description_.is_on_device)
     return;
-  auto is_fetched = kind && residents_->is_usually_read(*kind);
+  // A private run must survive the loss of this GPU; see `failed_pass_error`.
+  auto is_fetched = is_private_ || (kind && residents_->is_usually_read(*kind));
   if (is_fetched)
     fetch(result);
   residents_->add(result.tensor, index_, !is_fetched, std::move(kind));

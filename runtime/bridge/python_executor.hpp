@@ -83,7 +83,8 @@ public:
   }
 
   /// Call it before the requests of each job.
-  void begin_job();
+  /// @param failed_passes see `task_wire::begin_job`
+  void begin_job(const std::vector<uint64_t>& failed_passes);
 
   /// Makes a vector that a request has written readable in the heap.
   void fetch(const shared_vector& result);
@@ -168,6 +169,8 @@ private:
   std::shared_ptr<shared_heap> heap_;
   std::shared_ptr<resident_vectors> residents_;
   size_t index_;
+  /// Whether the run has differential privacy.
+  bool is_private_ = false;
   /// The request that has yet to precede the current job's first one.
   std::optional<task_wire::begin_job> job_;
   executor_channel channel_;

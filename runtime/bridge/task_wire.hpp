@@ -254,6 +254,9 @@ struct begin_job {
   std::vector<int64_t> kept{};
   /// The executor makes these copies wherever the source is.
   std::vector<vector_copy> copies{};
+  /// The passes that count as zero, because each has ended an earlier attempt
+  /// at this job; see `channel_wire::failed_pass`.
+  std::vector<uint64_t> failed_passes{};
 };
 
 /// Writes the values of vectors to the heap if they are only on the GPU.

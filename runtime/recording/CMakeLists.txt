@@ -13,6 +13,7 @@ caps_sources(recording GROUP store
   format/quantiles.cpp
   format/query.cpp
   format/read_guard.cpp
+  format/recorded_gpu.cpp
   format/recorded_rows.cpp
   format/recorded_scenario.cpp
   format/recording_file.cpp

@@ -13,6 +13,7 @@
 #include "models/tensor/memory.hpp"
 #include "models/tensor/target_model.hpp"
 #include "models/tensor/threads.hpp"
+#include "runtime/bridge/gpu_reports.hpp"
 #include "runtime/engine/planning/data_loading.hpp"
 #include "runtime/engine/planning/intervals.hpp"
 #include "runtime/engine/planning/run_length.hpp"
@@ -21,6 +22,7 @@
 #include "runtime/recording/store/recorder.hpp"
 #include "runtime/reporting/outputs/console.hpp"
 
+#include <c10/core/CachingDeviceAllocator.h>
 #include <c10/util/accumulate.h>
 #include <fmt/format.h>
 
@@ -561,6 +563,39 @@ step_profile probe_step(const run_plan& plan) {
     .get();
 }
 
+// -- GPU memory ---------------------------------------------------------------
+
+/// What a Python task needs on its GPUs. Call it after `probe_step`.
+double task_gpu_memory(const run_plan& plan, size_t executors) {
+  auto each = static_cast<double>(executor_gpu_bytes());
+  auto result = static_cast<double>(executors) * each;
+  // Each node leaves its weights, gradient and optimizer state there.
+  if (each > 0 && plan.optimizers.inner && plan.training.privacy == nullptr)
+    result += static_cast<double>(resident_models(plan))
+              * (2 + plan.optimizers.inner->state_vectors) * vector_bytes(plan);
+  return result;
+}
+
+/// What this program itself needs on its GPUs. Call it after `probe_step`.
+double own_gpu_memory(const run_plan& plan, const memory_cost& state,
+                      size_t threads, size_t processes) {
+  auto device = plan.training.options.device();
+  auto* allocator
+    = device.is_cuda()
+        ? dynamic_cast<c10::DeviceAllocator*>(c10::GetAllocator(device.type()))
+        : nullptr;
+  if (allocator == nullptr || !allocator->initialized())
+    return 0;
+  // What the probe has left, such as the data, exists once per process. The
+  // rest was for one step, and each thread has its own memory for steps.
+  auto stats = allocator->getDeviceStats(device.index());
+  auto lasting = static_cast<double>(stats.allocated_bytes.front().current);
+  auto step = static_cast<double>(stats.reserved_bytes.front().peak) - lasting;
+  return state.resident * vector_bytes(plan)
+         + static_cast<double>(processes) * lasting
+         + static_cast<double>(std::max(threads, processes)) * step;
+}
+
 // -- time ---------------------------------------------------------------------
 
 double wall_seconds(const run_plan& plan, const step_profile& step,
@@ -653,6 +688,9 @@ resource_estimate estimate_resources(const run_plan& plan, size_t threads,
   return {.memory_bytes = memory + step.library_bytes
                           + static_cast<double>(std::max(threads, processes))
                               * step.working_bytes,
+          .gpu_memory_bytes
+          = task_gpu_memory(plan, std::max(threads, processes))
+            + own_gpu_memory(plan, state, threads, processes),
           .recording_bytes = recording,
           .disk_bytes = recording + other_file_bytes(plan, state),
           .temporary_bytes = spilled_bytes(plan, state, processes),

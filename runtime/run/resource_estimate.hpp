@@ -36,6 +36,8 @@ double weights_bytes(const run_plan& plan);
 struct resource_estimate {
   /// Peak memory of all processes.
   double memory_bytes = 0;
+  /// Peak memory on all GPUs, without the CUDA context of each process.
+  double gpu_memory_bytes = 0;
   /// Size of run.caps.
   double recording_bytes = 0;
   /// Size of the output directory.

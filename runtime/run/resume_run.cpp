@@ -11,6 +11,7 @@
 #include "runtime/os/setup_phase.hpp"
 #include "runtime/os/standard_streams.hpp"
 #include "runtime/recording/format/lock_probe.hpp"
+#include "runtime/recording/format/recorded_gpu.hpp"
 #include "runtime/recording/merge/merge.hpp"
 #include "runtime/recording/replay/fork.hpp"
 #include "runtime/recording/replay/kernel_selection.hpp"
@@ -249,6 +250,13 @@ exit_code resume_run(const resume_options& options,
   if (from) {
     reports.original = &file;
     settings.from = &*from;
+  }
+  // Events that this process cannot repeat bit for bit are computed anew,
+  // instead of being compared with the recording.
+  if (auto reason = describe_gpu_obstacle(file); reason && !on_real_clock) {
+    last = from ? from->position : 0;
+    if (!options.quiet && !describe_nondeterminism(file)) // has its own warning
+      print_diagnostic("warning: {}: {}\n", file.path().string(), *reason);
   }
   auto spec = fork_spec(file, plan, last, settings.from);
   if (!on_real_clock)

@@ -7,6 +7,7 @@
 #include "models/data/private_data.hpp"
 #include "models/tensor/memory.hpp"
 #include "models/tensor/target_model.hpp"
+#include "runtime/bridge/gpu_reports.hpp"
 #include "runtime/cluster/hosts/cluster_head.hpp"
 #include "runtime/engine/planning/communication_setup.hpp"
 #include "runtime/engine/planning/data_loading.hpp"
@@ -140,6 +141,9 @@ void print_estimate(const run_plan& plan, const run_options& options,
   print("# estimate: {} of memory, a recording of {}, {} on {} thread{}\n",
         human_bytes(estimate.memory_bytes), files,
         human_seconds(estimate.wall_seconds), threads, threads == 1 ? "" : "s");
+  if (estimate.gpu_memory_bytes > 0)
+    print("# GPU memory: {} and a CUDA context per process, on {}\n",
+          human_bytes(estimate.gpu_memory_bytes), gpu_in_use());
   if (estimate.temporary_bytes > 0)
     print(
       "# temporary disk space: {} in TMPDIR, where the clients' models wait\n",
@@ -490,6 +494,8 @@ json_object plan_json(const run_plan& plan, const class_counts& classes,
       {"temporary_bytes", costs.temporary_bytes},
       {"wall_seconds", costs.wall_seconds}}},
     {"scenario", scenario_json(plan.scenario)}};
+  if (costs.gpu_memory_bytes > 0)
+    result["estimate"]["gpu_memory_bytes"] = costs.gpu_memory_bytes;
   if (const auto& target = plan.training.target)
     result["target"] = {{"parameters", target->layout.numel()},
                         {"note", plan.facts.outline.target_note}};

@@ -5,6 +5,7 @@
 
 #include "actors/node/initial_weights.hpp"
 #include "models/data/private_data.hpp"
+#include "runtime/bridge/gpu_reports.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -43,6 +44,8 @@ std::vector<int64_t> probe_batch(const shards& all,
 double mean_seconds_of(const std::function<void()>& f) {
   using clock = std::chrono::steady_clock;
   constexpr std::chrono::milliseconds measuring_time{100};
+  if (!gpu_in_use().empty()) // the first call loads the GPU's kernels
+    f();
   auto start = clock::now();
   f();
   if (auto first = clock::now() - start; first > measuring_time)

@@ -36,6 +36,7 @@ struct recording_table {
 /// - outline: a short description of the run for reports; see `run_outline`
 /// - arithmetic, numerics: the CPU kernels and the `numerics_revision`, with
 ///   which a replay explains a divergence
+/// - on a GPU: gpu (its name and CUDA libraries; see recorded_gpu.hpp)
 /// - optional: preprocessing, data_digest (see `data_metadata`)
 /// - progress_unit: "epoch" (the default), "step" or "round": what the `epoch`
 ///   columns of `metric` and `snapshot` count
@@ -87,7 +88,8 @@ struct recording_table {
 /// sequence is the last event begun before the report.
 ///
 /// `note`: log lines of kind "note" or "failure" (fatal to the node). Node -1
-/// logs membership views: "view 2 from step 14: nodes 0 2; ...".
+/// logs membership views: "view 2 from step 14: nodes 0 2; ...". It also names
+/// operators, as in "no deterministic kernel: grid_sampler_2d_backward_cuda".
 ///
 /// `snapshot`:
 /// - Kinds "parameters" and "buffers" hold a node's flat little-endian vector

@@ -10,6 +10,7 @@
 #include "models/nets/numerics_revision.hpp"
 #include "runtime/os/cpu_kernels.hpp"
 #include "runtime/os/version.hpp"
+#include "runtime/recording/format/recorded_gpu.hpp"
 
 #include <fmt/format.h>
 
@@ -32,6 +33,9 @@ std::optional<std::string> select_kernels_for(recording_file& file) {
       "{}: recorded with CPU kernels {}, but this machine uses "
       "{}; results may differ in the last bits",
       file.path().string(), kernels.text(), current_cpu_kernels().text());
+  if (auto reason = describe_nondeterminism(file))
+    return fmt::format("{}: {}; results may differ in the last bits",
+                       file.path().string(), *reason);
   if (file.meta("numerics") != numerics_revision)
     return fmt::format(
       "{}: recorded by a program whose built-in models or update rules "

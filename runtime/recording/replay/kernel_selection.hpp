@@ -18,7 +18,8 @@ namespace caps {
 void select_kernels_for(const scenario& settings);
 
 /// Selects the kernels that a recorded run used, if the recording names them.
-/// @returns a warning if these kernels are unavailable on this machine, or if
+/// @returns a warning if these kernels are unavailable on this machine, if
+///   the run has used an operator without a deterministic kernel, or if
 ///   another version of the program or of LibTorch made the recording
 std::optional<std::string> select_kernels_for(recording_file& file);
 

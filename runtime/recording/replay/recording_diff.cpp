@@ -6,6 +6,7 @@
 
 #include "runtime/engine/planning/run_outline.hpp"
 #include "runtime/os/json_output.hpp"
+#include "runtime/recording/format/recorded_gpu.hpp"
 #include "runtime/recording/format/recorded_rows.hpp"
 #include "runtime/recording/replay/divergence.hpp"
 #include "runtime/recording/store/integrity.hpp"
@@ -69,6 +70,12 @@ recording_diff diff(recording_file& a, recording_file& b) {
   auto of_a = a.meta("arithmetic"), of_b = b.meta("arithmetic");
   if (of_a && of_b && *of_a != *of_b)
     result.kernels = {parse_cpu_kernels(*of_a), parse_cpu_kernels(*of_b)};
+  if (hardware_of(a) != hardware_of(b))
+    result.hardware = {hardware_of(a), hardware_of(b)};
+  for (auto* file : {&a, &b})
+    if (auto reason = describe_nondeterminism(*file))
+      result.nondeterminism.push_back(
+        fmt::format("{}: {}", file->path().string(), *reason));
   event_reader rows_a{a};
   event_reader rows_b{b};
   event_row event, counterpart;
@@ -118,6 +125,12 @@ std::string recording_diff::text() const {
     result += fmt::format(
       "the first run used {} and the second {}, which round differently\n",
       kernels->first.text(), kernels->second.text());
+  if (hardware)
+    result += fmt::format("the first run computed on {} and the second on {}, "
+                          "which may round differently\n",
+                          hardware->first, hardware->second);
+  for (const auto& line : nondeterminism)
+    result += line + "\n";
   for (const auto& [name, pairs] : metrics) {
     result += fmt::format("\n{:>20}  {:>12}  {:>12}  {:>12}\n", name, "first",
                           "second", "difference");
@@ -139,6 +152,8 @@ std::string recording_diff::json() const {
     = kernels
         ? json_object::array({kernels->first.text(), kernels->second.text()})
         : nullptr;
+  if (hardware)
+    result["gpu"] = json_object::array({hardware->first, hardware->second});
   auto& curves_json = result["metrics"] = json_object::object();
   for (const auto& [name, pairs] : metrics)
     for (const auto& [position, pair] : pairs)

@@ -34,6 +34,10 @@ struct recording_diff {
   /// The numerical backends of the two runs, if both are recorded and they
   /// differ.
   std::optional<std::pair<cpu_kernels, cpu_kernels>> kernels;
+  /// What the two runs computed on, if that differs; see `hardware_of`.
+  std::optional<std::pair<std::string, std::string>> hardware;
+  /// A line for each run that has used a nondeterministic operator.
+  std::vector<std::string> nondeterminism;
   /// Keyed by metric name, then by the number of the evaluation in `unit`.
   /// Empty if the runs use different progress units.
   std::map<std::string, std::map<int64_t, metric_pair>> metrics;

@@ -13,6 +13,7 @@
 #include "messages/base/printable.hpp"
 #include "runtime/os/interrupt.hpp"
 #include "runtime/recording/format/query.hpp"
+#include "runtime/recording/format/recorded_gpu.hpp"
 #include "runtime/recording/format/stored_snapshot.hpp"
 #include "runtime/recording/replay/divergence.hpp"
 #include "runtime/recording/replay/fork.hpp"
@@ -423,6 +424,8 @@ std::string replay_report::text() const {
       "in the node's snapshot at event {}, {} differs most, by up to {}\n",
       differing_tensor->sequence, differing_tensor->tensor,
       to_text(differing_tensor->largest));
+  if (gpu_obstacle)
+    result += *gpu_obstacle + "\n";
   return result;
 }
 
@@ -438,12 +441,16 @@ replay_report check_replay(recording_file& file, const run_plan& plan,
       fmt::format("{}: is one part of a recording; combine the parts with "
                   "'merge', and replay the result",
                   file.path().string()));
+  if (auto reason = describe_nondeterminism(file))
+    throw input_error(
+      fmt::format("{}: cannot be verified: {}", file.path().string(), *reason));
   auto report = !resume_at && is_simulation(file, plan)
                   ? check_by_simulation(file, plan, settings)
                   : check_in_recorded_order(file, plan, settings, resume_at);
   report.has_model = plan.facts.has_model;
   if (!resume_at && !report.first)
     run_snapshot_check{file, plan, settings}.add_to(report);
+  report.gpu_obstacle = describe_gpu_obstacle(file);
   if (auto text = early_end_of(file); !text.empty())
     report.remarks.push_back(std::move(text));
   return report;

@@ -44,6 +44,8 @@ struct replay_report {
   std::optional<int64_t> faulty_snapshot;
   /// `nullopt` if the node has no snapshot at or after the divergence.
   std::optional<tensor_difference> differing_tensor;
+  /// Explains a divergence if the run was recorded on other hardware.
+  std::optional<std::string> gpu_obstacle;
 
   /// Formats a multi-line report for the user.
   std::string text() const;
@@ -70,7 +72,8 @@ struct replay_report {
 ///   that snapshot. The recording's own run snapshots are then not checked.
 /// @throws error with `exit_code::interrupted` if canceled
 /// @throws error if a run snapshot cannot be restored
-/// @throws input_error if the file is a part, or has no event `resume_at`
+/// @throws input_error if the file is a part, or has no event `resume_at`, or
+///   if the run has used an operator without a deterministic kernel
 replay_report check_replay(recording_file& file, const run_plan& plan,
                            const run_settings& settings,
                            std::optional<int64_t> resume_at = {});

@@ -9,6 +9,7 @@
 #include "messages/base/errors.hpp"
 #include "runtime/engine/planning/intervals.hpp"
 #include "runtime/os/interrupt.hpp"
+#include "runtime/recording/format/recorded_gpu.hpp"
 #include "runtime/recording/replay/recorded_plan.hpp"
 
 #include <fmt/format.h>
@@ -36,9 +37,12 @@ run_end resimulation::run(const run_services& services) {
       fmt::format("{}: {}; use --from-start to ignore run snapshots",
                   file_.path().string(), e.what()));
   }
-  if (divergence_)
-    throw divergence_error(file_.path(), *divergence_);
-  return result;
+  if (!divergence_)
+    return result;
+  if (auto reason = describe_gpu_obstacle(file_))
+    throw error(fmt::format(
+      "{}; {}", divergence_error(file_.path(), *divergence_).what(), *reason));
+  throw divergence_error(file_.path(), *divergence_);
 }
 
 void resimulation::run_until(stop_condition is_done) {

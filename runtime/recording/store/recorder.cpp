@@ -14,10 +14,12 @@
 #include "messages/base/errors.hpp"
 #include "messages/base/options.hpp"
 #include "messages/error_code.hpp"
+#include "runtime/bridge/gpu_reports.hpp"
 #include "runtime/engine/execution/run.hpp"
 #include "runtime/os/standard_streams.hpp"
 #include "runtime/os/this_process.hpp"
 #include "runtime/recording/format/query.hpp"
+#include "runtime/recording/format/recorded_gpu.hpp"
 #include "runtime/recording/store/latest_snapshot.hpp"
 #include "runtime/recording/store/prefix_copy.hpp"
 #include "runtime/recording/store/recording_part.hpp"
@@ -99,6 +101,9 @@ recorder::recorder(recorder_options options, recording_metadata metadata)
     cadence_(count_snapshot_nodes(metadata, options_.nodes),
              options_.snapshots.is_required, options_.client_state_bytes) {
   metadata.meta["level"] = to_text(options_.level);
+  if (options_.original != nullptr)
+    if (auto gpu = continued_gpu(*options_.original))
+      metadata.meta[recorded_gpu_key] = *gpu;
   if (!options_.part.empty()) {
     metadata.meta["part"] = options_.part;
     metadata.meta["created"] = std::to_string(
@@ -337,6 +342,7 @@ void recorder::work() {
       require_space(bytes);
       auto stored_before = writer_->bytes();
       write(std::move(batch));
+      write_nondeterministic_operators();
       commit();
       if (last && end)
         finish(*end);
@@ -405,6 +411,16 @@ void recorder::write(row_list<item> batch) {
   // The reference row must be committed before the file is replaced.
   commit();
   try_to_save(options_.file, *latest);
+}
+
+void recorder::write_nondeterministic_operators() {
+  // Unlike the final metadata, a note survives a kill, and passes into merged,
+  // forked and resumed recordings.
+  auto names = nondeterministic_operators();
+  for (; noted_operators_ < names.size(); ++noted_operators_)
+    writer_->add(note_row{
+      0, 0, no_node, false,
+      fmt::format("{}{}", nondeterminism_note, names[noted_operators_])});
 }
 
 void recorder::write(item& entry) {

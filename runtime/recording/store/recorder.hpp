@@ -177,6 +177,7 @@ private:
   void finish(const run_end& end);
   void require_space(size_t bytes) const;
   void write(row_list<item> batch);
+  void write_nondeterministic_operators();
   void write(item& entry);
   void write_in_order(full_event& event);
   void write(const full_event& event);
@@ -196,6 +197,9 @@ private:
   std::map<int64_t, full_event> reorder_buffer_;
   /// Writer thread only.
   recording_budget budget_;
+  /// The number of nondeterministic operators that have a note. Writer thread
+  /// only.
+  size_t noted_operators_ = 0;
   /// Time of the last metrics row, also used for the edge rows that follow it.
   double row_seconds_ = 0;
   link_table links_;

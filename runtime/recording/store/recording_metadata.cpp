@@ -5,9 +5,11 @@
 #include "runtime/recording/store/recording_metadata.hpp"
 
 #include "models/nets/numerics_revision.hpp"
+#include "runtime/bridge/gpu_reports.hpp"
 #include "runtime/engine/planning/data_metadata.hpp"
 #include "runtime/os/cpu_kernels.hpp"
 #include "runtime/os/version.hpp"
+#include "runtime/recording/format/recorded_gpu.hpp"
 #include "runtime/recording/format/schema.hpp"
 #include "runtime/scenario/writer.hpp"
 
@@ -74,6 +76,8 @@ recording_metadata recording_metadata_of(const run_plan& plan) {
   // A replay uses them to explain why its results differ.
   meta["arithmetic"] = current_cpu_kernels().json();
   meta["numerics"] = numerics_revision;
+  if (auto gpu = gpu_in_use(); !gpu.empty())
+    meta[recorded_gpu_key] = gpu;
   meta["scenario"] = to_toml(plan.scenario);
   meta["scenario_name"] = settings.name;
   meta["seed"] = std::to_string(settings.seed);

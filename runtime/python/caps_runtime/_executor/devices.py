@@ -1,4 +1,4 @@
-"""Selects the accelerator of an executor, and reads scalars from it.
+"""Selects the accelerator of an executor, describes it, and reads scalars from it.
 
 An executor is one of the Python processes that run a task or a launched program. The runtime gives
 each a slot (`device_share` in models/kernels/device/device.hpp), and slot s means the visible
@@ -59,6 +59,36 @@ def make_current(device: torch.device) -> None:
         backend.set_device(device)
     if _report:
         _report(str(device), _slot)
+
+
+def describe_device(device: torch.device) -> str:
+    """Returns, for example, "NVIDIA H200, CUDA 13.0, cuDNN 9.19.0"; empty if it has no name."""
+    if not hasattr(backend := _backend(device.type), "get_device_name"):
+        return ""
+    parts = [backend.get_device_name(device)]
+    if device.type == "cuda" and torch.version.cuda:
+        parts.append(f"CUDA {torch.version.cuda}")
+        if torch.backends.cudnn.is_available():
+            parts.append("cuDNN {}.{}.{}".format(*torch._C._cudnn.getRuntimeVersion()))
+    return ", ".join(parts)
+
+
+def peak_bytes(device: torch.device) -> int:
+    """Returns the most memory that PyTorch has reserved on a device; 0 if it does not count."""
+    read = getattr(_backend(device.type), "max_memory_reserved", None)
+    return read(device) if read else 0
+
+
+def release_cached_memory(device: torch.device) -> None:
+    """Hands the memory of freed tensors to other executors, and to libraries such as cuBLAS."""
+    if hasattr(backend := _backend(device.type), "empty_cache"):
+        backend.empty_cache()
+
+
+def wait_for(device: torch.device) -> None:
+    """Waits for the device's kernels. Raises `RuntimeError` if one of them has ever failed."""
+    if device.type != "cpu" and hasattr(backend := _backend(device.type), "synchronize"):
+        backend.synchronize()
 
 
 def read_scalars(scalars: Iterable[Scalar]) -> list[float]:

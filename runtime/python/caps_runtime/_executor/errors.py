@@ -17,6 +17,16 @@ class DeviceFullError(TaskError):
     """The device has run out of memory, but the next job will begin with more."""
 
 
+class FailedPassError(BaseException):
+    """A pass of a private run has made the device unusable, so only a new executor can go on.
+
+    It is no `Exception`, because the handlers of those would use the device.
+    """
+
+    def __init__(self, pass_id: int) -> None:
+        self.pass_id = pass_id
+
+
 class ProtocolError(Exception):
     """The runtime has refused an operation of a protocol's method."""
 

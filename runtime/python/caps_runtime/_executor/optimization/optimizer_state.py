@@ -153,6 +153,8 @@ class OptimizerState:
             if any(_is_structure(key) for key in saved):
                 raise TaskError("the saved optimizer state is corrupt")
             table.update({key: decoder.decode(value) for key, value in saved.items()})
+            if "capturable" in saved and self._device == _CPU:  # the state may come from a GPU
+                table["capturable"] = False
         self._keys = [table.keys() for table in data["tables"]]
         for parameter, parts in decoder.decode(data["gradients"]) if self._keeps_gradients else ():
             is_sparse = isinstance(parts, tuple)

@@ -11,9 +11,9 @@ import sys
 from collections.abc import Callable
 
 from .. import linux
-from ..errors import CorruptModelError, DeviceFullError, format_error
+from ..errors import CorruptModelError, DeviceFullError, FailedPassError, format_error
 from ..transport.channel import Channel, RequestHandler
-from ..transport.channel_wire import Failure, KeptSources
+from ..transport.channel_wire import FailedPass, Failure, KeptSources
 from ..user_code.read_log import ReadLog
 from ..user_code.sources import SOURCES
 
@@ -45,6 +45,9 @@ def answer_requests(
             # The node of a launched program has already ended when the program returns.
             with contextlib.suppress(ConnectionError):
                 channel.send(reply)
+        except FailedPassError as error:
+            channel.send(FailedPass(error.pass_id))
+            os._exit(0)  # a regular exit would use the device to free its memory
         except (Exception, SystemExit) as error:
             # In the first request, which loads the user's code, sys.exit reports an error, as
             # argparse does. In a later one, it ends the executor.

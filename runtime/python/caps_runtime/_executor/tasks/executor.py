@@ -59,18 +59,15 @@ from ..transport.channel import Channel, RequestHandler
 from ..transport.channel_wire import Done
 from ..transport.device_memory import DeviceMemory, is_out_of_memory
 from ..transport.heap import Heap
+from ..user_code.determinism import use_deterministic_kernels
 from ..user_code.generators import Generators
 from ..user_code.loading import load_task
-from ..user_code.reproducibility import (
-    derive_seed,
-    digest,
-    seed_generators,
-    use_deterministic_kernels,
-)
+from ..user_code.reproducibility import derive_seed, digest, seed_generators
 from . import loss_scaling
+from .device_reports import DeviceReports
 from .functions import FunctionCall
 from .per_sample import PerSampleClipper, is_prepared_by_opacus, unwrap_opacus
-from .private_failures import PrivateClientTrainer
+from .private_failures import PrivateClientTrainer, PrivatePasses
 from .training import Session, StepResult, Trainer
 
 
@@ -86,6 +83,7 @@ class Executor(RequestHandler):
     def __init__(self, memory_fd: int, channel: Channel | None = None) -> None:
         self._heap, self._channel = Heap(memory_fd), channel
         self._device_memory: DeviceMemory | None = None
+        self._reports: DeviceReports | None = None
         self._session: Session | None = None
         self._optimizers: dict[str, TaskOptimizer] = {}
         self._splits: dict[str, Split | PrivateSplit | StreamSplit] = {}
@@ -104,6 +102,7 @@ class Executor(RequestHandler):
 
     def dispatch(self, method: str, request: Any) -> object:
         self._batch_size = None
+        is_evaluation = method in ("evaluate", "try_evaluation", "whole_set_metrics")
         try:
             return super().dispatch(method, request)
         except (TaskError, ProtocolError):
@@ -111,10 +110,12 @@ class Executor(RequestHandler):
         except Exception as error:
             if is_out_of_memory(error) and self._device_memory and self._device_memory.make_room():
                 raise DeviceFullError(format_error(error)) from None
-            is_evaluation = method in ("evaluate", "try_evaluation", "whole_set_metrics")
             if advice := self._single_sample_advice(is_evaluation):
                 raise TaskError(format_error(error) + advice) from None
             raise
+        finally:
+            if self._reports is not None:
+                self._reports.after_request(method, is_evaluation)
 
     def load(self, request: wire.Load) -> None:
         """Builds the model and the datasets."""
@@ -129,7 +130,13 @@ class Executor(RequestHandler):
         self._warnings += self._objective.warnings()
         self._task, self._model = task, self._objective.model
         self._whole_set = WholeSetMetrics(self._objective)
-        use_deterministic_kernels(self._objective.device)
+        device = self._objective.device
+        self._passes = PrivatePasses(device)
+        use_deterministic_kernels(device)
+        if settings.autocast == "float16":
+            loss_scaling.allow_repeated_backward()
+        if device.type != "cpu" and self._channel is not None:
+            self._reports = DeviceReports(device, self._channel)
 
     def describe(self, _: wire.Describe) -> wire.Description:
         """Checks the task with dry runs, and returns what the runtime needs to plan the run."""
@@ -147,13 +154,17 @@ class Executor(RequestHandler):
             self._heap, self._device_memory, self._make_shared_optimizer
         )
         self._reset_guard()
-        # If clients add the noise to their own uploads, a failed step must not end the run.
-        self._trainer = (PrivateClientTrainer if self._settings.noises_uploads else Trainer)(
+        parts = (
             self._objective,
             self._vectors,
             self._training_batch,
             lambda: self._guard.check(),
             self._uses_float16,
+        )
+        # If clients add the noise to their own uploads, a failed step must not end the run.
+        is_private = self._settings.noises_uploads
+        self._trainer = (
+            PrivateClientTrainer(*parts, self._passes) if is_private else Trainer(*parts)
         )
         # The optimizers step the shared vectors, so these checks must wait until those exist.
         optimizers = {
@@ -174,6 +185,7 @@ class Executor(RequestHandler):
     def begin_job(self, request: wire.BeginJob) -> None:
         assert self._device_memory is not None
         self._device_memory.begin_job(request)
+        self._passes.skipped = request.failed_passes
 
     def fetch(self, request: wire.Fetch) -> None:
         assert self._device_memory is not None
@@ -492,7 +504,7 @@ class Executor(RequestHandler):
         def read(samples: Sequence[int]) -> tuple[Any, float]:
             return self._batch(0, name, list(samples))
 
-        self._clipper = PerSampleClipper(self._objective)
+        self._clipper = PerSampleClipper(self._objective, self._passes)
         self._clipper.check(read, self._splits[name].size, self._generators.seed)
 
     def _seed_step(self, seed: int) -> None:
@@ -611,6 +623,8 @@ class Executor(RequestHandler):
         self._frozen = checkpoint.FrozenTensors(self._model, self._inventory.constants)
         if path:
             saved.check_omitted(self._frozen.names)
+        if self._task.step is not None:
+            loss_scaling.refuse_grad_scaler()
         if self._uses_float16 and self._task.step is not None:
             self._warnings.append(loss_scaling.UNSCALED_STEP)
         dtypes = {slot.value.dtype for slot in self._inventory.parameters}
@@ -650,7 +664,7 @@ class Executor(RequestHandler):
                 "the model, or freeze them with requires_grad_(False)"
             )
         with self._objective.evaluating():  # an override of train() may modify weights
-            return loss.detach()
+            return loss.detach().clone()  # a CUDA graph would overwrite it
 
     def _description(self, optimizers: dict[str, wire.OptimizerDescription]) -> wire.Description:
         assert self._uses is not None  # set by the first dry run

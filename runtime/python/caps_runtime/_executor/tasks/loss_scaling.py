@@ -7,7 +7,9 @@ weights and the batch, so any executor computes the same gradient. The task's ex
 
 from __future__ import annotations
 
+import gc
 import itertools
+import sys
 from typing import Any
 
 import torch
@@ -31,6 +33,22 @@ def uses_float16(model: torch.nn.Module, nodes: list[Any]) -> bool:
     return any(
         tensor.dtype == torch.float16 for tensor in itertools.chain(model.parameters(), gradients)
     )
+
+
+def refuse_grad_scaler() -> None:
+    """Raises `TaskError` if the dry runs have used a ``GradScaler`` that is enabled."""
+    scalers = (item for item in gc.get_objects() if issubclass(type(item), torch.amp.GradScaler))
+    if any(scaler.is_enabled() and scaler._scale is not None for scaler in scalers):
+        raise TaskError(
+            "Task.step uses a GradScaler, whose scale all nodes of an executor would share; use "
+            'Task.loss with task.autocast = "float16", which scales the loss, or use bfloat16'
+        )
+
+
+def allow_repeated_backward() -> None:
+    """Keeps the backward pass of ``torch.compile`` from overwriting what the forward one saved."""
+    if config := sys.modules.get("torch._functorch.config"):
+        config.donated_buffer = False  # type: ignore[attr-defined]
 
 
 def scaled_backward(

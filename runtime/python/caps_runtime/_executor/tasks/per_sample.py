@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import functools
 import random
 from collections.abc import Callable, Iterator, Sequence
 from typing import Any
@@ -14,7 +15,8 @@ from ...task import Task
 from ..errors import TaskError, format_error
 from ..model.objective import Objective
 from ..model.roles import autograd_nodes
-from .private_failures import TASK_FAILURES, report_failure
+from ..user_code.determinism import without_tf32
+from .private_failures import PrivatePasses
 
 #: Returns a batch of the given samples, and the denominator of its mean loss (`Task.count`).
 BatchReader = Callable[[Sequence[int]], "tuple[Any, float]"]
@@ -79,8 +81,8 @@ class PerSampleClipper:
     A sample's gradient is that of its terms in the loss, before the division by their count.
     """
 
-    def __init__(self, objective: Objective) -> None:
-        self._objective, self._model = objective, objective.model
+    def __init__(self, objective: Objective, passes: PrivatePasses) -> None:
+        self._objective, self._model, self._passes = objective, objective.model, passes
         self._parameters = [tensor for tensor in self._model.parameters() if tensor.requires_grad]
         self._size = sum(parameter.numel() for parameter in self._parameters)
 
@@ -93,12 +95,14 @@ class PerSampleClipper:
         """
         total, gradient = self._zeros(), self._zeros()
         parts = self._split(gradient)
-        for sample in samples:
-            batch, count = read([sample])
-            try:
-                self._backward(self._objective.training_scores(batch).loss * count, parts)
-            except TASK_FAILURES as error:
-                report_failure("sample", error)
+
+        def differentiate(batch: Any, count: float) -> bool:
+            self._backward(self._objective.training_scores(batch).loss * count, parts)
+            return True
+
+        for position, sample in enumerate(samples):
+            work = functools.partial(differentiate, *read([sample]))
+            if not self._passes.attempt("sample", position, work):
                 gradient.zero_()
             # No branch, so that the duration does not show whether the gradient is finite.
             factor = (clip_norm / torch.linalg.vector_norm(gradient)).clamp_(max=1).nan_to_num_(0)
@@ -134,9 +138,10 @@ class PerSampleClipper:
                     f"'{name}' has max_norm, so its forward pass modifies the rows that a sample "
                     "uses, which would reveal that sample; remove max_norm or [privacy]"
                 )
-        # The gradient of a batch must equal the sum of the gradients of its samples.
+        # The gradient of a batch must equal the sum of the gradients of its samples. TF32
+        # would hide that: in a deep CNN, its rounding changes the gradient by some percent.
         spread = random.Random(0).sample(range(available), min(_DRY_RUN_SAMPLES, available))
-        with self._without_dropout(), self._watching_precision():
+        with self._without_dropout(), self._watching_precision(), without_tf32():
             together, apart, scale = gradient(spread), self._zeros(), 0.0
             for sample in spread:
                 apart += (of_sample := gradient([sample]))

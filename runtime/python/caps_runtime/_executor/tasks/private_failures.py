@@ -5,28 +5,34 @@ This applies if the node itself adds the noise: in DP-SGD, or as a client that n
 Crafted weights can make a pass fail for exactly the samples with some property: ``BCELoss``, for
 example, raises an error for NaN. The end of the run would then reveal, without any noise, that such
 a sample exists. The pass therefore counts as zero, and only the owner of the data is told.
+
+On a GPU, such an error is a device-side assertion, after which the process cannot use the GPU any
+more. The runtime then repeats the job in a new executor, which skips that pass.
 """
 
 from __future__ import annotations
 
+import functools
 import sys
-from collections.abc import Callable
+from collections.abc import Callable, Collection
+from dataclasses import dataclass
 from typing import Any
 
 import torch
 
-from ..errors import CorruptModelError
+from ..devices import wait_for
+from ..errors import CorruptModelError, FailedPassError
 from ..model.objective import Scores
 from ..transport.task_wire import TrainingStep
 from .training import StepResult, Trainer
 
 #: Many training scripts call ``sys.exit`` if the loss is not finite.
-TASK_FAILURES = (Exception, SystemExit)
+_TASK_FAILURES = (Exception, SystemExit)
 
 _reported: set[type] = set()
 
 
-def report_failure(unit: str, error: BaseException) -> None:
+def _report_failure(unit: str, error: BaseException) -> None:
     """Warns once for each type of error, without a traceback, which would take noticeable time."""
     if type(error) not in _reported:
         _reported.add(type(error))
@@ -37,25 +43,51 @@ def report_failure(unit: str, error: BaseException) -> None:
         )
 
 
+class PrivatePasses:
+    """Runs the passes whose failure must count as zero.
+
+    Attributes:
+        skipped: The ids of the current job's passes that have made an earlier executor unusable.
+    """
+
+    def __init__(self, device: torch.device) -> None:
+        self._device = device
+        self.skipped: Collection[int] = ()
+
+    def attempt[Result](self, unit: str, pass_id: int, work: Callable[[], Result]) -> Result | None:
+        """Returns None if `work` fails. `pass_id` must be unique within the job."""
+        if pass_id in self.skipped:
+            return None
+        try:
+            result = work()
+            wait_for(self._device)  # or its failure would show in a later pass
+        except CorruptModelError:
+            raise
+        except _TASK_FAILURES as error:
+            _report_failure(unit, error)
+            try:
+                wait_for(self._device)
+            except RuntimeError:
+                raise FailedPassError(pass_id) from None
+            return None
+        return result
+
+
+@dataclass(frozen=True)
 class PrivateClientTrainer(Trainer):
     """The trainer of a client that adds noise to its upload. A failed step has a zero gradient."""
 
+    passes: PrivatePasses
+
     def gradient(self, step: TrainingStep) -> StepResult:
-        try:
-            return super().gradient(step)
-        except TASK_FAILURES as error:
-            return self._failed_step(step, error)
+        return self._attempt(step, functools.partial(super().gradient, step))
 
     def custom_step(self, step: TrainingStep, optimizers: Callable[[], Any]) -> StepResult:
-        try:
-            return super().custom_step(step, optimizers)
-        except TASK_FAILURES as error:
-            return self._failed_step(step, error)
+        return self._attempt(step, functools.partial(super().custom_step, step, optimizers))
 
-    def _failed_step(self, step: TrainingStep, error: BaseException) -> StepResult:
-        if isinstance(error, CorruptModelError):
-            raise error
-        report_failure("local step", error)
+    def _attempt(self, step: TrainingStep, work: Callable[[], StepResult]) -> StepResult:
+        if result := self.passes.attempt("local step", step.batches[0].seed, work):
+            return result
         self.check()
         self.vectors.take_gradients()
         return StepResult(

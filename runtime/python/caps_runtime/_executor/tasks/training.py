@@ -104,7 +104,15 @@ class Trainer:
             batch, count = self.read(description)
             scores = self.objective.training_scores(batch)
             gradients = self._backward(scores.loss, count)
-            result.scores.append((Scores(scores.loss.detach(), scores.metrics), count))
+            loss = scores.loss.detach()
+            # A model that is compiled to CUDA graphs overwrites its results in its next pass.
+            if index + 1 < len(step.batches) and not loss.is_cpu:
+                loss = loss.clone()
+                gradients = {
+                    name: None if gradient is None else gradient.clone()
+                    for name, gradient in gradients.items()
+                }
+            result.scores.append((Scores(loss, scores.metrics), count))
             total += count
             if index > 0:
                 gradients = _mix(result.gradients, gradients, count / total if count else 0)

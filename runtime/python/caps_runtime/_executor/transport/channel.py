@@ -52,6 +52,10 @@ class Channel:
         self._write(parts)
         self._stream.flush()
 
+    def queue(self, record: object) -> None:
+        """Sends a report ahead of the next message."""
+        self._queued.append(record)
+
     def queue_device(self, name: str, slot: int) -> None:
         """Sends the device of a task's model ahead of the next message."""
         self._queued.append(TakenDevice(name, slot))

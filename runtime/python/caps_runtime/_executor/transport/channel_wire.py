@@ -39,6 +39,28 @@ class TakenDevice:
 
 
 @dataclass
+class GpuUsage:
+    """The GPU of a task's model, and the most memory that PyTorch has reserved there so far."""
+
+    description: str
+    peak_bytes: int
+
+
+@dataclass
+class NondeterministicOperator:
+    """An operator that training has used, and that has no deterministic kernel."""
+
+    name: str
+
+
+@dataclass
+class FailedPass:
+    """Replaces the reply after `FailedPassError`."""
+
+    id: UInt64
+
+
+@dataclass
 class Done:
     """The reply to a request without a result."""
 

@@ -14,8 +14,20 @@ from dataclasses import dataclass
 
 import torch
 
+from ..devices import release_cached_memory
 from .heap import Heap, have_same_memory
 from .task_wire import BeginJob, Place
+
+#: How PyTorch and the CUDA libraries say that an allocation has failed. cuBLAS may fail to create
+#: its handle, and cuDNN to find a kernel whose workspace fits.
+_OUT_OF_MEMORY = (
+    "out of memory",
+    "ALLOC_FAILED",
+    "ALLOCATION_FAILED",
+    "CUBLAS_STATUS_NOT_INITIALIZED",
+    "CUDNN_STATUS_NOT_INITIALIZED",
+    "unable to find an engine",
+)
 
 
 @dataclass
@@ -35,7 +47,7 @@ class DeviceMemory:
         self.device, self._heap, self._limit = device, heap, limit
         #: By offset; the vector that was used longest ago comes first.
         self._residents: collections.OrderedDict[int, _Resident] = collections.OrderedDict()
-        self._bytes_at_start = 0
+        self._bytes_at_start, self._was_full = 0, False
         self._staging = torch.empty(0, dtype=torch.uint8, device="cpu")
         #: The last upload, as long as `_staging` has the same values.
         self._uploaded: torch.Tensor | None = None
@@ -49,6 +61,9 @@ class DeviceMemory:
             self.fetch(offset := next(iter(self._residents)))
             held -= _bytes_of(self._residents.pop(offset).values)
         self._bytes_at_start = held
+        if self._was_full:
+            self._was_full = False
+            release_cached_memory(self.device)
         for copy in request.copies:
             if (source := self._find(copy.source)) is not None:
                 self.put(copy.target, source)
@@ -56,9 +71,13 @@ class DeviceMemory:
                 self._heap.at(copy.target).copy_(self._heap.at(copy.source))
 
     def make_room(self) -> bool:
-        """Lets the next job begin with half as many bytes. Returns False if that frees nothing."""
-        self._limit, self._uploaded = self._bytes_at_start // 2, None
-        return self._bytes_at_start > 0
+        """Lets the next job begin with half as many bytes, and with an empty allocator's cache.
+
+        Returns False if that has been tried, and there is nothing left to evict.
+        """
+        may_help = self._limit > 0
+        self._limit, self._uploaded, self._was_full = self._bytes_at_start // 2, None, True
+        return may_help
 
     def get(self, place: Place) -> torch.Tensor:
         """Returns a vector on the device, which the caller must not modify."""
@@ -117,7 +136,7 @@ class DeviceMemory:
 
 
 def is_out_of_memory(error: BaseException) -> bool:
-    return isinstance(error, RuntimeError) and "out of memory" in str(error)
+    return isinstance(error, RuntimeError) and any(text in str(error) for text in _OUT_OF_MEMORY)
 
 
 def _bytes_of(vector: torch.Tensor) -> int:

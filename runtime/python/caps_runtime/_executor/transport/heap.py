@@ -7,6 +7,7 @@ vectors into views. The C++ side is runtime/bridge/shared_heap.hpp.
 
 from __future__ import annotations
 
+import collections
 import ctypes
 import functools
 import mmap
@@ -158,8 +159,15 @@ def views_like(vector: torch.Tensor, tensors: Sequence[torch.Tensor]) -> Sequenc
 
 def copy_all(targets: Sequence[torch.Tensor], sources: Sequence[torch.Tensor]) -> None:
     """Like ``copy_`` for each pair."""
-    if targets and targets[0].device == sources[0].device:
+    if targets and targets[0].is_cpu and sources[0].is_cpu:
         torch._foreach_copy_(list(targets), list(sources))
+    elif targets and targets[0].device == sources[0].device:
+        # The fused kernel takes one pair of dtypes. PyTorch 2.10 assumes the first for all tensors.
+        groups = collections.defaultdict(list)
+        for target, source in zip(targets, sources):
+            groups[target.dtype, source.dtype].append((target, source))
+        for pairs in groups.values():
+            torch._foreach_copy_(*zip(*pairs))
     else:
         for target, source in zip(targets, sources):
             target.copy_(source)

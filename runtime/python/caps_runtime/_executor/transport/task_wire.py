@@ -232,6 +232,8 @@ class BeginJob:
     #: The offsets of the vectors that may stay on the device.
     kept: list[int]
     copies: list[VectorCopy]
+    #: The passes of a private run that have ended earlier attempts at this job.
+    failed_passes: list[UInt64]
 
 
 @dataclass

@@ -1,4 +1,4 @@
-"""Seeding, deterministic kernels, hashes and copies, which make executors interchangeable.
+"""Seeding, hashes and copies, which make executors interchangeable.
 
 Any of a task's Python processes (executors) may serve a node, so all must compute the same bits.
 `digest` compares their data, and also derives seeds from values such as a node and an epoch.
@@ -46,14 +46,6 @@ def use_requested_blas_threads() -> None:
     if (count := int(os.environ.get("OPENBLAS_NUM_THREADS", 1))) > 1:
         with contextlib.suppress(OSError):  # PyTorch uses another BLAS
             ctypes.CDLL("libopenblas.so.0", os.RTLD_NOLOAD).openblas_set_num_threads(count)
-
-
-def use_deterministic_kernels(device: torch.device) -> None:
-    # TorchScript's optimizer changes a scripted function's rounding after a few calls.
-    torch._C._set_graph_executor_optimize(False)
-    if device.type != "cpu":
-        torch.backends.cudnn.benchmark = False  # each executor would choose kernels by its timings
-        torch.use_deterministic_algorithms(True, warn_only=True)
 
 
 def digest(*values: Any) -> int:
