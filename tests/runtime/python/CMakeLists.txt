@@ -84,7 +84,7 @@ caps_pytest_folder(training
   time_backlog time_cuts time_model time_plan time_schedule time_stragglers)
 caps_pytest_folder(executors
   data_order fork_server intra_op_threads late_changes local_steps old_kernel optimizer_state overlap
-  shared_vectors task_failures wire executor)
+  shared_vectors task_failures wire executor accelerators)
 caps_test_timeout(python.compressor_defaults 2400)
 caps_test_timeout(python.objective 2400)
 caps_test_timeout(python.recovery 1800)

@@ -78,14 +78,15 @@ def without_tf32() -> Iterator[None]:
 @functools.cache  # PyTorch removes the kernels of a library that is no longer referenced
 def _replace_kernels(dispatch_key: str) -> torch.library.Library:
     library = torch.library.Library("aten", "IMPL")
+    replace = functools.partial(library.impl, dispatch_key=dispatch_key, allow_override=True)
     with warnings.catch_warnings():
         warnings.simplefilter("ignore")  # that a kernel is overridden
         for name, kernel in adaptive_pooling.KERNELS.items():
-            library.impl(name, kernel, dispatch_key)
+            replace(name, kernel)
         for name in _ATTENTION:
             if torch._C._dispatch_has_kernel_for_dispatch_key(f"aten::{name}", dispatch_key):
                 original = torch.library.get_kernel(f"aten::{name}", dispatch_key)
-                library.impl(name, _in_strict_mode(original), dispatch_key, with_keyset=True)
+                replace(name, _in_strict_mode(original), with_keyset=True)
     return library
 
 
