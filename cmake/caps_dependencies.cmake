@@ -24,6 +24,8 @@ set(CAPS_PYTHON "${caps_default_python}"
 file(CREATE_LINK "${CAPS_PYTHON}" "${PROJECT_BINARY_DIR}/interpreter" SYMBOLIC)
 include(caps_torch)
 
+# SQLiteCpp's package sets this later, which would change all commands in the second configuration.
+set(THREADS_PREFER_PTHREAD_FLAG ON)
 find_package(CAF 0.17.6 REQUIRED COMPONENTS io)
 find_package(CURL REQUIRED)
 find_package(ZLIB REQUIRED)

@@ -73,9 +73,12 @@ metric_set model_scorer::measure(const sample_set& samples,
                        *samples.data,   samples.indices, config_->chunk,
                        config_->top};
   std::vector<compute_pool::ticket> tickets;
-  for (size_t i = 0; i < work.jobs(); ++i)
+  auto has_own_streams = config_->model->describe().has_executors;
+  for (size_t i = 0; i < work.jobs(); ++i) {
+    std::function<void()> job = [&work, i] { work.run(i); };
     tickets.push_back(config_->pool->submit(
-      on_thread_stream(weights.device(), [&work, i] { work.run(i); })));
+      has_own_streams ? job : on_thread_stream(weights.device(), job)));
+  }
   // All jobs refer to this frame: nothing may throw before the last has ended.
   for (const auto& ticket : tickets)
     config_->pool->finish(ticket);

@@ -45,7 +45,7 @@ void event_tracer::end_traced(const event_origin& origin,
   auto& current = *event_;
   if (replaced) {
     hashed_.reset();
-    // Hashing an executor's result would wait for it, or copy it from the GPU.
+    // Hashing an executor's result would wait for it.
     if (!current.state && weights.is_remote()) {
       current.state = static_cast<uint64_t>(step);
     } else if (!current.state) {

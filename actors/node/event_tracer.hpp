@@ -111,7 +111,7 @@ public:
   void add_gradient(std::optional<double> loss, const at::Tensor& values,
                     bool may_be_sent);
 
-  /// Records a gradient that has stayed on a Python executor's GPU. A hash of
+  /// Records a gradient whose norm a Python executor has measured. A hash of
   /// the arguments replaces its digest.
   void add_gradient_norm(int64_t step, std::optional<double> loss, double norm);
 

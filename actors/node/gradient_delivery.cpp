@@ -24,7 +24,7 @@ gradient_delivery::find_divergence(const gradient_job& job) const {
   if (const auto& values = job.tensors.gradient;
       values.defined() && parts_.environment->is_elastic
       && has_batch_statistics()
-      && !std::isfinite(job.tensors.may_stay_on_device
+      && !std::isfinite(job.measures_gradient()
                           ? job.tensors.norm
                           : caps::norm(values, {0, values.numel()})))
     return fmt::format("gradient is not finite at step {}",
@@ -53,14 +53,13 @@ gradient_delivery::commit_gradient(gradient_job& job,
   // With a record, the Python executor has already applied the step and still
   // holds the tensors, so there is nothing to commit.
   auto norm = record ? record->norm : job.tensors.norm;
-  auto stays = record ? job.keeps_gradient() : job.tensors.may_stay_on_device;
   auto has_gradient = record || job.tensors.gradient.defined();
   if (record)
     count_memory_traffic(record->memory_traffic);
   else
     commit_tensors(job);
   if (parts_.events.is_traced() && has_gradient)
-    trace_gradient(job, summary.loss, norm, stays);
+    trace_gradient(job, summary.loss, norm);
   else if (parts_.events.is_traced() && has_batch_statistics())
     parts_.events.add_loss(summary.loss);
   return {summary.loss, correct_predictions(summary), summary.samples,
@@ -81,11 +80,11 @@ void gradient_delivery::commit_tensors(gradient_job& job) {
 }
 
 void gradient_delivery::trace_gradient(const gradient_job& job, double loss,
-                                       double norm, bool stays_on_device) {
+                                       double norm) {
   auto released = has_batch_statistics() ? std::optional{loss} : std::nullopt;
   if (job.is_inner_step && parts_.protocol->trains_on_gradient())
     parts_.events.add_inner_step(training_.protocol_step(), released, norm);
-  else if (stays_on_device)
+  else if (job.measures_gradient())
     parts_.events.add_gradient_norm(training_.protocol_step(), released, norm);
   else
     parts_.events.add_gradient(

@@ -30,8 +30,7 @@ public:
 
 private:
   void commit_tensors(gradient_job& job);
-  void trace_gradient(const gradient_job& job, double loss, double norm,
-                      bool stays_on_device);
+  void trace_gradient(const gradient_job& job, double loss, double norm);
 
   /// The metrics of a Byzantine node must not count, and need not be finite.
   gradient_summary summary_of(const gradient_job& job) const {

@@ -98,7 +98,6 @@ void gradient_job::bind(training_state& training) {
   auto& vectors = training.vectors();
   tensors.weights = vectors.weights().handle();
   optimizer_step = training.last_step_job();
-  tensors.may_stay_on_device = keeps_gradient();
   // Hundreds of clients may be within a step. Each has a gradient only from
   // `run` until its next job, so that they can take turns with the same memory.
   if (auto has_gradient = !function && !only_evaluates;
@@ -127,8 +126,8 @@ void gradient_job::unbind() {
   optimizer.reset();
 }
 
-bool gradient_job::keeps_gradient() const {
-  return environment->describe_model().keeps_vectors && !function
+bool gradient_job::measures_gradient() const {
+  return environment->describe_model().is_on_device && !function
          && !private_batch && !attack;
 }
 
@@ -193,7 +192,7 @@ void gradient_job::compute_gradient() {
     auto request = request_for(*environment, batches, step);
     // The recording and the search for divergence then get only the norm.
     request.measures_norm
-      = (is_inner_step || keeps_gradient())
+      = (is_inner_step || measures_gradient())
         && (environment->events != nullptr || environment->is_elastic);
     request.optimizer = optimizer.get();
     summary = environment->model->step_gradient(tensors, request);
@@ -220,7 +219,7 @@ void gradient_job::commit(training_state& training, bool updates_buffers) {
   auto held = std::exchange(tensors, {});
   auto before = std::exchange(buffers_before, {});
   if (held.gradient.defined())
-    training.take_gradient(std::move(held.gradient), held.may_stay_on_device);
+    target.gradient().commit(std::move(held.gradient));
   auto start = std::exchange(weights_before, {});
   if (start.defined() && (updates_buffers || !function)) {
     // The job has changed the weights. If the protocol has also changed them
@@ -256,10 +255,9 @@ void gradient_job::commit(training_state& training, bool updates_buffers) {
 void gradient_job::visit_state(state_visitor& visitor,
                                caf::actor_system& system,
                                training_state& training) {
-  fetch_gradient();
   visit_value(visitor, "gradient", tensors.gradient);
-  if (environment->describe_model().keeps_vectors)
-    visit_value(visitor, "stays_on_device", tensors.may_stay_on_device);
+  if (auto* reader = dynamic_cast<state_reader*>(&visitor))
+    reader->discard("stays_on_device"); // in snapshots of schema 15
   if (environment->describe_model().is_dynamic) {
     visit_value(visitor, "weights_before", weights_before);
     if (weights_before.defined())

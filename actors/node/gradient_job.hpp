@@ -121,14 +121,9 @@ struct gradient_job {
   /// of terms in its loss, or 1 if the loss is their sum.
   double count() const;
 
-  /// Whether the gradient stays on the executor's GPU until it is read.
-  bool keeps_gradient() const;
-
-  /// Fetches the gradient, which may have stayed on an executor's GPU.
-  void fetch_gradient() const {
-    if (tensors.may_stay_on_device && tensors.gradient.defined())
-      environment->model->fetch(tensors.gradient);
-  }
+  /// Whether the job itself measures the gradient's norm. For a model on a
+  /// device, that saves the node a wait.
+  bool measures_gradient() const;
 
   /// Commits the computed gradient to `training` and releases `tensors`.
   /// @param updates_buffers whether to commit the changes of the buffers, too

@@ -320,9 +320,11 @@ void gradient_runner::draw_cost(const model_work& work,
 void gradient_runner::submit(compute_service::completion done) {
   auto device = pending_->tensors.weights.device();
   auto run = [job = pending_] { job->run(); };
-  // On the CPU, avoid the allocation of a `std::function`.
-  auto work = device.is_cpu() ? compute_work{std::move(run)}
-                              : compute_work{on_thread_stream(device, run)};
+  // On the CPU, avoid the allocation of a `std::function`. A Python task has
+  // its own streams.
+  auto work = device.is_cpu() || environment_->describe_model().has_executors
+                ? compute_work{std::move(run)}
+                : compute_work{on_thread_stream(device, run)};
   auto& service = *environment_->compute;
   ticket_ = pending_->due
               ? service.pool().submit_lazily(std::move(work), *pending_->due)

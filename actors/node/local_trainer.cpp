@@ -5,7 +5,6 @@
 #include "actors/node/local_trainer.hpp"
 
 #include "messages/base/checked_arithmetic.hpp"
-#include "models/kernels/device/thread_stream.hpp"
 
 #include <c10/util/ScopeExit.h>
 
@@ -122,9 +121,7 @@ void local_trainer::end_event() {
   // From here on, the node's copy of the model is stale.
   training.before_access([this] { end_sequence(); });
   ticket_ = parts_.environment->compute->pool().submit(
-    on_thread_stream(*parts_.config.device,
-                     [sequence = sequence_] { sequence->run(); }),
-    {}, training.last_step_job());
+    [sequence = sequence_] { sequence->run(); }, {}, training.last_step_job());
 }
 
 std::optional<step_record> local_trainer::take_record() {

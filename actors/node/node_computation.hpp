@@ -54,7 +54,6 @@ public:
     wait();
     if (!is_computing() || !gradients_.succeeds())
       return nullptr;
-    gradients_.in_progress()->fetch_gradient();
     return gradients_.in_progress();
   }
 

@@ -59,7 +59,6 @@ make_personal_optimizer(const node_environment& environment,
 
 void move_optimizer_state(optimizer& from, optimizer& to, c10::Device device) {
   state_writer memory;
-  memory.moves_state = true;
   from.visit_state(memory);
   state_reader reader{memory.contents(), "the optimizer", device};
   to.visit_state(reader);
@@ -78,7 +77,6 @@ optimizer_copies::optimizer_copies(const node_environment& environment,
     parts_.push_back(
       {personal_.get(), environment.describe_model().personal.get()});
   state_writer writer;
-  writer.moves_state = true;
   visit_nested(writer, "shared", own);
   if (personal_)
     visit_nested(writer, "personal", own_personal ? *own_personal : *personal_);

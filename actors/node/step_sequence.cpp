@@ -52,7 +52,6 @@ void step_sequence::train(bool is_speculative,
   memory_traffic_scope uncounted{nullptr};
   result_
     = {start_.weights, at::empty_like(start_.weights), start_.buffers.clone()};
-  result_.may_stay_on_device = environment_->describe_model().keeps_vectors;
   environment_->model->train(
     result_, {.data = environment_->train.get(),
               .node = plan_.front().batches.front().node,
@@ -172,7 +171,6 @@ void step_sequence::commit(size_t count, training_state& training) {
   // Repeating the steps overwrites the result of `run`. Restore it afterward,
   // because the sequence continues after `local_trainer::inspect`.
   state_writer final_state;
-  final_state.moves_state = true;
   optimizers_.visit_state(final_state);
   auto keep_result = c10::make_scope_exit([&, vectors = result_] {
     result_ = vectors;

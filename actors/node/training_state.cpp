@@ -152,8 +152,6 @@ void training_state::fetch(const at::Tensor& vector) const noexcept {
     if (vector.defined() && environment_->model != nullptr)
       environment_->model->fetch(vector);
   } catch (const std::exception& problem) {
-    // A model without its values must not be reported.
-    is_reset_ |= dynamic_cast<const lost_vector_error*>(&problem) != nullptr;
     on_failed_fetch(problem);
   }
 }
@@ -161,14 +159,6 @@ void training_state::fetch(const at::Tensor& vector) const noexcept {
 void training_state::commit_remote(flat_buffer& vector, at::Tensor value) {
   vector.commit_remote(std::move(value),
                        std::bind_front(&training_state::fetch, this));
-}
-
-void training_state::take_gradient(at::Tensor gradient,
-                                   bool may_stay_on_device) {
-  if (may_stay_on_device)
-    commit_remote(vectors_.gradient(), std::move(gradient));
-  else
-    vectors_.gradient().commit(std::move(gradient));
 }
 
 void training_state::take_local(const at::Tensor& all_buffers) {
@@ -184,7 +174,7 @@ void training_state::take_vectors(gradient_tensors trained, bool is_remote) {
   else
     vectors_.weights().commit(std::move(trained.weights));
   --version_offset_; // each update has been counted
-  take_gradient(std::move(trained.gradient), trained.may_stay_on_device);
+  vectors_.gradient().commit(std::move(trained.gradient));
   if (auto averaged = vectors_.layout().averaged_numel(); averaged > 0)
     vectors_.buffers().commit(trained.buffers.slice(0, 0, averaged).clone());
   take_local(trained.buffers);
@@ -212,7 +202,7 @@ void training_state::optimizer_step(at::Tensor direction) {
     direction = gradient.handle();
   else if (pool.threads() > 0 && !direction.is_same(gradient.handle()))
     direction = direction.clone(); // the caller may reuse it during the step
-  auto step = optimizer_->begin_step(weights.handle(), direction, id_);
+  auto step = optimizer_->begin_step(weights.handle(), direction);
   if (pool.threads() > 0)
     step_job_ = pool.submit(std::move(step.run));
   else
@@ -420,9 +410,8 @@ void training_state::visit_local_state(state_visitor& visitor) {
 void training_state::visit_state(state_visitor& visitor) {
   catch_up();
   // Unlike `read`, this throws, so that no snapshot has lost values.
-  for (const auto* vector : {&vectors_.weights(), &vectors_.gradient()})
-    if (vector->is_remote())
-      environment_->model->fetch(vector->handle());
+  if (vectors_.weights().is_remote())
+    environment_->model->fetch(vectors_.weights().handle());
   visit_value(visitor, "step", step_);
   if (environment_->times.has_duration())
     clock_.visit_state(visitor);

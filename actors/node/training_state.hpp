@@ -102,9 +102,6 @@ public:
   /// @param is_remote whether the weights are the result of a remote optimizer
   void take_vectors(gradient_tensors trained, bool is_remote);
 
-  /// Replaces the gradient, which may be on the executor's GPU.
-  void take_gradient(at::Tensor gradient, bool may_stay_on_device);
-
   /// Copies the local vector from the end of a task's buffers, [B], unless it
   /// is unchanged. Most clients thus share the initial one.
   void take_local(const at::Tensor& all_buffers);
@@ -316,7 +313,7 @@ private:
   /// A client's last round, counted from 1.
   int64_t rounds_begun_ = 0;
   schedule_clock clock_;
-  mutable bool is_reset_ = false;
+  bool is_reset_ = false;
   mutable std::function<void()> update_;
   uint64_t version_offset_ = 0;
   compute_pool::ticket step_job_;

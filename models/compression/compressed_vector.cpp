@@ -14,6 +14,7 @@
 #include "models/tensor/state_values.hpp"
 
 #include <ATen/ops/empty.h>
+#include <ATen/ops/tensor.h>
 
 #include <fmt/format.h>
 
@@ -310,7 +311,14 @@ void decode(const compressed_vector& compressed, bool add, double weight,
   if (auto p = view.elements<double>())
     return decode(compressed, add, weight, p);
   // The target is on a GPU, where the loops above cannot write. Decode in host
-  // memory and copy the result.
+  // memory and copy the result, which for a selection is only its values.
+  if (compressed.kind == compression_kind::top_k
+      || compressed.kind == compression_kind::random_k) {
+    auto places = at::tensor(indices_of(compressed)).to(target.device());
+    auto values = compressed.values.to(target.options()).mul(weight);
+    (add ? target : target.zero_()).index_add_(0, places, values);
+    return;
+  }
   auto on_host
     = at::empty({compressed.numel}, target.options().device(at::kCPU));
   decode(compressed, /*add=*/false, weight, on_host);

@@ -264,6 +264,25 @@ selection largest_of(std::span<const T> input, int64_t count) {
   return {packed.finish(), result.narrow(0, 0, count)};
 }
 
+/// Lets the device find the elements that are at least as large as the
+/// `count`-th, so that only these reach the host, which breaks the ties.
+selection largest_on_device(const at::Tensor& input, int64_t count) {
+  // The bits of a magnitude sort like it, also for NaN.
+  auto keys = input.abs().view(input.scalar_type() == at::kFloat ? at::kInt
+                                                                 : at::kLong);
+  auto least = std::get<0>(keys.topk(count, 0, true, /*sorted=*/false)).min();
+  auto places = keys.ge(least).nonzero().view(-1);
+  auto result = largest_elements(input.index_select(0, places).cpu(), count);
+  auto candidates = places.to(at::kInt).cpu();
+  auto indices = unpack_indices(result.indices, count, candidates.numel());
+  for (const auto* place = candidates.data_ptr<int32_t>(); auto& i : indices)
+    i = place[i];
+  index_packer packed{count, input.numel()};
+  packed.add(indices);
+  result.indices = packed.finish();
+  return result;
+}
+
 } // namespace
 
 int64_t count_for_ratio(double share, int64_t numel) {
@@ -276,10 +295,11 @@ selection largest_elements(const at::Tensor& input, int64_t count) {
   check_count(count, vector.numel());
   if (count == 0)
     return {pack_indices({}), at::empty({0}, input.scalar_type())};
+  if (!input.is_cpu())
+    return largest_on_device(input, count);
   auto size = static_cast<size_t>(vector.numel());
-  const at::Tensor on_host = input.cpu();
   auto choose = [&]<class T>(T) {
-    return largest_of<T>({on_host.data_ptr<T>(), size}, count);
+    return largest_of<T>({input.data_ptr<T>(), size}, count);
   };
   if (input.scalar_type() == at::kFloat)
     return choose(float{});

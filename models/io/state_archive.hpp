@@ -46,10 +46,6 @@ public:
   /// Everything visited so far.
   tensor_file contents() const;
 
-  /// Whether the contents only go to a `state_reader` of the same run. A tensor
-  /// may then lack its values, which are on an executor's GPU.
-  bool moves_state = false;
-
 private:
   tensor_file file_;
   std::vector<std::string> undefined_;
@@ -85,6 +81,9 @@ public:
 
   /// Throws `input_error` if the archive has fields that were not visited.
   void finish() const;
+
+  /// Skips a field that only earlier versions have written.
+  void discard(std::string_view name) { tensors_.erase(full(name)); }
 
   /// Whether the archive holds unread state of the nested component `name`.
   bool holds_component(std::string_view name) const;

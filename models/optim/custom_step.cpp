@@ -37,7 +37,6 @@ custom_step_optimizer::custom_step_optimizer(
 std::unique_ptr<optimizer> custom_step_optimizer::copy_rule() {
   // Copy by saving and restoring, because optimizers have no clone function.
   state_writer writer;
-  writer.moves_state = true;
   rule_->visit_state(writer);
   state_reader reader{writer.contents(), "the optimizer"};
   auto result = make_();

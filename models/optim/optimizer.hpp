@@ -44,12 +44,10 @@ public:
   /// Whether this is a task's optimizer, which offers `begin_step`.
   virtual bool is_remote() const noexcept { return false; }
 
-  /// Like `step`, but returns before the step is taken, and may leave the
-  /// result on a GPU. Both arguments may be such results, and must not change.
-  /// @param node selects the executor; negative if unknown
+  /// Like `step`, but returns before the step is taken. `weights` may be the
+  /// result of such a step. The arguments must not change.
   virtual remote_step begin_step(const at::Tensor& /*weights*/,
-                                 const at::Tensor& /*gradient*/,
-                                 int64_t /*node*/) {
+                                 const at::Tensor& /*gradient*/) {
     return {};
   }
 

@@ -31,8 +31,8 @@ void update(optimizer& rule, flat_buffer& weights, const at::Tensor& gradient,
   auto rate = rule.learning_rate();
   rule.learning_rate(rate * rate_factor);
   if (rule.is_remote()) {
-    // Unlike the result of `step`, this one also stays on the executor's GPU.
-    auto step = rule.begin_step(weights.read(), gradient, /*node=*/-1);
+    // `step` would need a further copy to update the weights in place.
+    auto step = rule.begin_step(weights.read(), gradient);
     step.fetch();
     weights.commit(std::move(step.weights));
   } else {

@@ -71,7 +71,8 @@ public:
     return standard_->allocate(bytes);
   }
 
-  void copy_data(void* target, const void* origin, size_t bytes) const override {
+  void copy_data(void* target, const void* origin,
+                 size_t bytes) const override {
     std::memcpy(target, origin, bytes);
   }
 

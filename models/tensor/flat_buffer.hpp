@@ -44,8 +44,8 @@ public:
   /// Makes `next` (from `target`) the current version.
   void commit(at::Tensor next);
 
-  /// Like `commit`, for a result that a Python executor may still compute, or
-  /// hold on its GPU. The first `read` calls `fetch`, which must not throw.
+  /// Like `commit`, for a result that a Python executor may still compute.
+  /// The first `read` calls `fetch`, which must not throw.
   void commit_remote(at::Tensor next,
                      std::function<void(const at::Tensor&)> fetch);
 

@@ -25,9 +25,6 @@ struct gradient_tensors {
   /// Output if `step_request::measures_norm`: the L2 norm of the gradient,
   /// without the parameters that are personal to the node.
   double norm = 0;
-  /// Whether a task that `keeps_vectors` may leave the results on its GPU until
-  /// `task::fetch`. `weights` must then never be modified.
-  bool may_stay_on_device = false;
 };
 
 /// Fraction of correct predictions; 0 for no samples.

@@ -169,7 +169,6 @@ task_description describe_node_model(const task& model,
   if (placement.personal_layout.numel() > 0)
     result.personal
       = std::make_shared<parameter_layout>(placement.personal_layout);
-  result.keeps_vectors &= placement.layout.numel() == model.layout().numel();
   const auto& whole = model.describe().start;
   if (start.weights.defined()) {
     result.start = std::move(start);
@@ -309,10 +308,8 @@ private:
     if (!shares_all())
       fetch(tensors.weights);
     auto [weights, buffers] = assemble(tensors.weights, tensors.buffers);
-    gradient_tensors whole{.weights = weights,
-                           .gradient = {},
-                           .buffers = buffers,
-                           .may_stay_on_device = tensors.may_stay_on_device};
+    gradient_tensors whole{
+      .weights = weights, .gradient = {}, .buffers = buffers};
     const auto& gradient = tensors.gradient;
     if (gradient.defined())
       whole.gradient = shares_all()

@@ -34,6 +34,13 @@ struct model_part {
   std::vector<int64_t> owners{};
 };
 
+/// The GPU on which a Python task computes within this process.
+struct task_gpu {
+  c10::Device device = at::kCPU;
+  /// Its free memory before training.
+  int64_t free_bytes = 0;
+};
+
 /// The properties of a task that are fixed for a run.
 struct task_description {
   std::shared_ptr<const parameter_layout> layout{};
@@ -58,11 +65,12 @@ struct task_description {
   bool has_custom_step = false;
   /// Whether `task::gradient` honors `gradient_request::clip_norm`.
   bool clips_per_sample = false;
-  /// Whether the model is in other processes, and `task::train` is available.
+  /// Whether the model is in Python, and `task::train` is available.
   bool has_executors = false;
-  /// Whether the model and its optimizer are on an executor's GPU, where a
-  /// node's vectors can stay between steps.
-  bool keeps_vectors = false;
+  /// Whether the executors have the model on an accelerator.
+  bool is_on_device = false;
+  /// Set if an executor can use vectors on that accelerator without a copy.
+  std::optional<task_gpu> gpu{};
   /// Each parameter is in one part. Empty if every node trains the whole model.
   std::vector<model_part> parts{};
 };
@@ -126,13 +134,6 @@ struct session_step {
   step_rate rate{};
 };
 
-/// The values of a vector are gone, because only a lost executor had them.
-class lost_vector_error : public error {
-public:
-  explicit lost_vector_error(const std::string& message)
-    : error(message, exit_code::lost) {}
-};
-
 /// A training task: a model and its loss, as functions of flat parameters
 /// [P], flat buffers [B] and sample indices. A task keeps no node state, so all
 /// nodes of a process share one. All functions are thread-safe and
@@ -154,11 +155,10 @@ public:
   /// first steps. Further concurrent calls may have to wait.
   virtual void reserve(size_t /*threads*/) const {}
 
-  /// Waits until `vector` has its values, if an executor is computing them or
-  /// has them only on its GPU. `step_gradient` and `train` accept weights that
-  /// have yet to be fetched.
-  /// @throws lost_vector_error, or the error of a failed `remote_step`, whose
-  ///   result then has the old weights
+  /// Waits until `vector` has its values, if an executor is computing them.
+  /// `step_gradient` and `train` accept weights that have yet to be fetched.
+  /// @throws the error of a failed `remote_step`, whose result then has the old
+  ///   weights
   virtual void fetch(const at::Tensor& /*vector*/) const {}
 
   /// Draws initial values. Used if `describe().start` has none.

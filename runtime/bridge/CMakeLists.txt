@@ -29,7 +29,10 @@ caps_sources(engine GROUP tasks
   python_task.cpp
   python_training.cpp
   python_executor.cpp
-  shared_heap.cpp resident_vectors.cpp
+  embedded_python.cpp
+  pending_steps.cpp
+  shared_heap.cpp
+  vector_heap.cpp
   state_dict_form.cpp
   wire_codec.cpp
   executor_channel.cpp
@@ -46,16 +49,18 @@ set(executor_files
   data/prefetch.py data/samplers.py data/shard_checks.py data/streams.py
   evaluation/__init__.py evaluation/accumulator.py
   evaluation/evaluation_dry_run.py evaluation/whole_set.py
+  tasks/lanes/__init__.py tasks/lanes/batches.py tasks/lanes/lane.py
+  tasks/lanes/pool.py tasks/lanes/purity.py tasks/lanes/steps.py
   model/__init__.py model/adapters.py model/attributes.py model/buffers.py
   model/checkpoint.py model/guards.py model/inventory.py model/kept_views.py
   model/objective.py model/parameters.py model/parts.py model/roles.py
-  model/slots.py model/vectors.py
+  model/slots.py model/vectors.py model/device_vectors.py
   optimization/__init__.py optimization/hooks.py optimization/loaded_state.py
   optimization/shared_optimizers.py optimization/state_memory.py
   optimization/optimizer_state.py optimization/optimizer_dry_run.py
   optimization/optimizers.py optimization/schedulers.py
   process/__init__.py process/fork_request.py process/fork_server.py
-  process/request_loop.py
+  process/embedded.py process/request_loop.py
   protocols/__init__.py protocols/compression.py protocols/declarations.py
   protocols/handlers.py protocols/node_link.py protocols/protocol_executor.py
   protocols/role_link.py
@@ -63,13 +68,14 @@ set(executor_files
   tasks/per_sample.py tasks/private_failures.py tasks/training.py
   tasks/device_reports.py tasks/executor.py
   transport/__init__.py transport/arena.py transport/channel.py
-  transport/channel_wire.py transport/codec.py transport/device_memory.py
+  transport/channel_wire.py transport/codec.py
   transport/heap.py
   transport/program_wire.py transport/protocol_wire.py transport/task_wire.py
   transport/tensors.py
   user_code/__init__.py user_code/generators.py user_code/hidden_state.py
   user_code/loading.py user_code/read_log.py user_code/reproducibility.py
-  user_code/sources.py user_code/adaptive_pooling.py user_code/determinism.py)
+  user_code/sources.py user_code/adaptive_pooling.py user_code/determinism.py
+  user_code/embedding.py)
 list(TRANSFORM executor_files PREPEND _executor/)
 set(patch_files
   __init__.py bypasses.py child/__init__.py child/sitecustomize.py clocks.py

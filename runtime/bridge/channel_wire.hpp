@@ -47,6 +47,8 @@ struct gpu_usage {
   std::string description{};
   /// The most memory that PyTorch has reserved there so far.
   int64_t peak_bytes = 0;
+  /// Why the steps do not run as CUDA graphs; empty if nothing is known.
+  std::string obstacle{};
 };
 
 /// Reports that training has used an operator without a deterministic kernel.
@@ -58,7 +60,7 @@ struct nondeterministic_operator {
 /// Replaces the reply if a pass of a private run has made the GPU unusable, as
 /// a device-side assertion does. The executor then exits.
 struct failed_pass {
-  /// Identifies the pass in `task_wire::begin_job`.
+  /// Identifies the pass in `task_wire::skip_passes`.
   uint64_t id = 0;
 };
 
@@ -71,8 +73,6 @@ struct failure {
   /// Whether the executor has become unusable, so that the runtime treats it as
   /// lost. Otherwise the failure is an error in the user's input.
   bool is_fatal = false;
-  /// Whether the GPU was full, and the executor has made room for a repetition.
-  bool is_repeatable = false;
 };
 
 } // namespace caps::channel_wire

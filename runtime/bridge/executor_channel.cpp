@@ -22,6 +22,7 @@
 
 #include <poll.h>
 #include <sys/socket.h>
+#include <unistd.h>
 
 namespace caps {
 
@@ -66,16 +67,35 @@ executor_channel::executor_channel(executor_role role, int memory,
     forked_executor_options{role_name(role), remote.get(), memory, timeout});
   if (process_->timed_out())
     fail_with_timeout();
+  send_kept_sources();
+}
+
+executor_channel::executor_channel(const embeddable_python& python,
+                                   std::shared_ptr<source_files> sources)
+  : role_(executor_role::task), sources_(std::move(sources)) {
+  auto [here, remote]
+    = make_socket_pair(SOCK_STREAM, "connect to a Python executor");
+  socket_ = std::move(here);
+  start_embedded_executor(python, std::move(remote));
+  send_kept_sources();
+}
+
+void executor_channel::send_kept_sources() {
   // A replay or resumed run must execute the Python files as the earlier run
   // saved them, so send those first.
   post(channel_wire::kept_sources{sources_->kept(), sources_->run().string()},
-       timeout);
+       timeout_);
 }
 
 executor_channel::~executor_channel() {
   close();
   if (process_)
     process_->wait(python_exit_grace);
+}
+
+void executor_channel::kill() noexcept {
+  process_.reset();
+  close();
 }
 
 void executor_channel::close() noexcept {
@@ -90,10 +110,7 @@ wire_reader executor_channel::next_message() {
     // Failures and reports of devices and source files can arrive at any time,
     // so they are handled here for all callers.
     if (received.holds<channel_wire::failure>()) {
-      auto [text, is_fatal, is_repeatable]
-        = received.as<channel_wire::failure>();
-      if (is_repeatable)
-        throw device_full_error(text);
+      auto [text, is_fatal] = received.as<channel_wire::failure>();
       if (is_fatal)
         throw executor_lost_error(text, exit_code::failure);
       throw input_error(text);
@@ -105,7 +122,7 @@ wire_reader executor_channel::next_message() {
     }
     if (received.holds<channel_wire::gpu_usage>()) {
       auto usage = received.as<channel_wire::gpu_usage>();
-      note_task_gpu(usage.description, usage.peak_bytes);
+      note_task_gpu(usage.description, usage.peak_bytes, usage.obstacle);
       continue;
     }
     if (received.holds<channel_wire::nondeterministic_operator>()) {
@@ -168,11 +185,12 @@ void executor_channel::await(short events) {
   uint64_t earlier_ticks = 0;
   for (auto waited = interval; ::poll(&watched, 1, interval.count()) <= 0;
        waited += interval) {
-    if (process_->wait({})) // its children may keep the socket open
+    if (process_ && process_->wait({})) // its children may keep the socket open
       fail_with_exit_status();
     // Some requests may take any time, as long as the executor uses the CPU.
     if (limits_only_idle_time_) {
-      auto used_ticks = cpu_ticks_of(process_tree_of(process_->pid()));
+      auto used_ticks = cpu_ticks_of(
+        process_tree_of(process_ ? process_->pid() : ::getpid()));
       if (std::exchange(earlier_ticks, used_ticks) != used_ticks)
         waited = std::chrono::milliseconds::zero();
     }
@@ -182,7 +200,7 @@ void executor_channel::await(short events) {
 }
 
 void executor_channel::fail_with_timeout() {
-  process_.reset(); // the executor prints its stack
+  kill(); // a forked executor prints its stack
   throw executor_lost_error(fmt::format(
     "the Python executor did not respond within {}; if the {} is only slow, "
     "increase {}",
@@ -191,9 +209,10 @@ void executor_channel::fail_with_timeout() {
 }
 
 void executor_channel::fail_with_exit_status() {
-  throw executor_exit_error(fmt::format(
-    "the Python executor ({}) {}", python_interpreter(),
-    process_->wait(python_exit_grace).value_or("closed its connection")));
+  auto status = process_ ? process_->wait(python_exit_grace) : std::nullopt;
+  throw executor_exit_error(
+    fmt::format("the Python executor ({}) {}", python_interpreter(),
+                status.value_or("closed its connection")));
 }
 
 } // namespace caps

@@ -2,6 +2,7 @@
 
 #include "messages/base/errors.hpp"
 #include "runtime/bridge/channel_wire.hpp"
+#include "runtime/bridge/embedded_python.hpp"
 #include "runtime/bridge/forked_executor.hpp"
 #include "runtime/bridge/wire_codec.hpp"
 #include "runtime/os/file_descriptors.hpp"
@@ -28,12 +29,6 @@ public:
 class executor_exit_error : public executor_lost_error {
 public:
   using executor_lost_error::executor_lost_error;
-};
-
-/// An executor's GPU has run out of memory, but its next job will have more.
-class device_full_error : public input_error {
-public:
-  using input_error::input_error;
 };
 
 /// A pass of a private run has made an executor's GPU unusable. A new executor
@@ -72,6 +67,10 @@ public:
   executor_channel(executor_role role, int memory,
                    std::shared_ptr<source_files> sources,
                    std::chrono::nanoseconds timeout = {});
+
+  /// Connects to a task's executor within this process, which cannot be killed.
+  executor_channel(const embeddable_python& python,
+                   std::shared_ptr<source_files> sources);
 
   /// Gives the executor a moment to flush its files and exit.
   ~executor_channel();
@@ -115,7 +114,7 @@ public:
   wire_reader next_message();
 
   /// Ends the executor at once.
-  void kill() noexcept { process_.reset(); }
+  void kill() noexcept;
 
   /// Tells the executor to exit, without waiting.
   void close() noexcept;
@@ -125,6 +124,7 @@ public:
   [[noreturn]] void fail_with_timeout();
 
 private:
+  void send_kept_sources();
   /// Fills in the size at the start of `frame`, and sends it.
   void send_frame(std::string& frame);
   /// Returns the next `size` bytes, valid until the next call.
@@ -135,6 +135,7 @@ private:
 
   executor_role role_;
   std::shared_ptr<source_files> sources_;
+  /// Empty for an executor within this process.
   std::optional<forked_executor> process_;
   unique_fd socket_;
   /// The receive buffer, and its part that `receive` has yet to return.

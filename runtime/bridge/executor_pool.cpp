@@ -1,6 +1,6 @@
 // Starts the Python processes (executors) of a task as needed, and hands one to
 // a thread for each job. Jobs with the same affinity, a node's id, wait for the
-// same executor, whose GPU or data loader holds that node's state. Once a job
+// same executor, whose data loader holds that node's batches. Once a job
 // has lost its executor for good, later jobs of its `kind` fail at once.
 
 #include "runtime/bridge/executor_pool.hpp"
@@ -11,6 +11,7 @@
 
 #include <algorithm>
 #include <future>
+#include <numeric>
 #include <utility>
 #include <vector>
 
@@ -32,89 +33,37 @@ python_executor_pool::~python_executor_pool() {
 void python_executor_pool::reserve(size_t count) {
   std::lock_guard lock{mutex_};
   limit_ = std::max<size_t>(count, 1);
-  std::vector<std::future<std::unique_ptr<python_executor>>> starting;
+  auto first = slots_.front().executor;
+  auto is_embedded = first != nullptr && first->is_embedded();
+  if (is_embedded) {
+    auto gpus = static_cast<size_t>(first->loaded().device_count);
+    limit_ = std::min(limit_, gpus / std::gcd(gpus, own_device_share().stride));
+  }
+  std::vector<std::future<std::shared_ptr<python_executor>>> starting;
   for (auto i = slots_.size(); i < limit_; ++i)
     starting.push_back(
       std::async(std::launch::async, [this, i] { return start_executor(i); }));
   for (auto& executor : starting)
     slots_.push_back({slots_.size(), executor.get()});
+  // A task that names its GPU has no use for the others.
+  if (is_embedded && limit_ > 1 && slots_[1].executor != nullptr
+      && slots_[1].executor->loaded().device == first->loaded().device)
+    slots_.resize(limit_ = 1);
   // The number of slots may have changed, so assign the affinities anew.
   homes_.clear();
 }
 
 void python_executor_pool::run(const std::string& kind,
                                std::optional<int64_t> affinity,
-                               at::TensorList inputs, const job_function& job) {
-  // A job without an affinity goes to the GPU that has its first input. Inputs
-  // that are on another GPU pass through the host.
-  auto wanted = affinity ? std::optional{home_of(*affinity)} : std::nullopt;
-  for (const auto& vector : inputs) {
-    residents().await(vector);
-    auto holder = residents().only_holder(vector);
-    wanted = wanted ? wanted : holder;
-    if (holder && holder != wanted)
-      fetch(vector);
-  }
-  run_in(wanted, kind, [&](python_executor& executor) {
-    for (const auto& vector : inputs)
-      residents().only_holder(vector); // throws if it has been lost meanwhile
-    job(executor);
-  });
-}
-
-void python_executor_pool::fetch(const at::Tensor& vector) {
-  residents().await(vector);
-  residents().note_read(vector);
-  if (auto holder = residents().only_holder(vector))
-    run_in(holder, "fetch", [&](python_executor& executor) {
-      if (residents().only_holder(vector))
-        executor.fetch(heap().find(vector).value());
-      residents().note_fetched(vector);
-    });
-}
-
-void python_executor_pool::attempt(slot& taken, const job_function& job) {
-  for (std::vector<uint64_t> failed_passes;;) {
-    try {
-      taken.executor->begin_job(failed_passes);
-      return job(*taken.executor);
-    } catch (const device_full_error&) {
-      // Each repetition evicts more, until the executor reports a plain error.
-    } catch (const failed_pass_error& e) {
-      // There is no limit on these repetitions: giving up would reveal how many
-      // samples fail.
-      failed_passes.push_back(e.id);
-      taken.executor.reset();
-      residents().lose(taken.index, e.what());
-      taken.executor = start_executor(taken.index);
-    } catch (const executor_lost_error& e) {
-      taken.executor.reset();
-      // Only a job that needs one of its vectors fails for that reason.
-      residents().lose(taken.index,
-                       std::string{e.what()}
-                         + "\nThe executor's GPU held weights or optimizer "
-                           "state, so continue from the last snapshot with "
-                           "'resume'");
-      throw;
-    }
-  }
-}
-
-void python_executor_pool::run_in(std::optional<size_t> wanted,
-                                  const std::string& kind,
-                                  const job_function& job) {
-  auto& taken = acquire(kind, wanted);
+                               const job_function& job) {
+  auto& taken = acquire(kind, affinity);
   auto release = c10::make_scope_exit([&] {
     std::lock_guard lock{mutex_};
-    taken.is_busy = false;
+    --taken.jobs;
     released_.notify_all();
   });
   try {
-    retry_on_executor_exit([&] {
-      if (taken.executor == nullptr)
-        taken.executor = start_executor(taken.index);
-      attempt(taken, job);
-    });
+    retry_on_executor_exit([&] { attempt(taken, job); });
   } catch (const executor_lost_error& e) {
     std::lock_guard lock{mutex_};
     losses_.emplace(kind, e);
@@ -122,19 +71,57 @@ void python_executor_pool::run_in(std::optional<size_t> wanted,
   }
 }
 
-size_t python_executor_pool::home_of(int64_t affinity) {
-  std::lock_guard lock{mutex_};
-  auto count = std::min(slots_.size(), limit_);
-  return homes_.emplace(affinity, homes_.size() % count).first->second;
+void python_executor_pool::attempt(slot& taken, const job_function& job) {
+  for (std::vector<uint64_t> failed_passes;;) {
+    auto executor = executor_in(taken);
+    auto discard = [&] {
+      std::lock_guard lock{mutex_};
+      if (taken.executor == executor)
+        taken.executor.reset();
+    };
+    executor->take_turn();
+    auto end = c10::make_scope_exit([&] { executor->end_turn(); });
+    try {
+      if (!failed_passes.empty())
+        executor->call(task_wire::skip_passes{failed_passes});
+      job(*executor);
+      if (!failed_passes.empty())
+        executor->call(task_wire::skip_passes{});
+      return;
+    } catch (const failed_pass_error& e) {
+      // There is no limit on these repetitions: giving up would reveal how many
+      // samples fail.
+      failed_passes.push_back(e.id);
+      discard();
+    } catch (const executor_lost_error&) {
+      discard();
+      throw;
+    }
+  }
 }
 
-std::unique_ptr<python_executor>
+std::shared_ptr<python_executor>
+python_executor_pool::executor_in(slot& taken) {
+  std::unique_lock lock{mutex_};
+  if (taken.executor != nullptr)
+    return taken.executor;
+  lock.unlock();
+  auto started = start_executor(taken.index);
+  lock.lock();
+  // The jobs of a lost embedded executor get here at the same time.
+  if (taken.executor == nullptr)
+    taken.executor = started;
+  return taken.executor;
+}
+
+std::shared_ptr<python_executor>
 python_executor_pool::start_executor(size_t index) const {
   auto config = config_;
   config.settings.device_slot = own_device_share().slot(index);
-  std::unique_ptr<python_executor> result;
-  retry_on_executor_exit(
-    [&] { result = std::make_unique<python_executor>(config, index); });
+  std::shared_ptr<python_executor> result;
+  retry_on_executor_exit([&] {
+    result = std::make_shared<python_executor>(config, /*may_embed=*/false);
+  });
   if (result->description_hash() != description_hash_)
     throw input_error(
       "task.python: two executors built different models or data; do not edit "
@@ -144,16 +131,24 @@ python_executor_pool::start_executor(size_t index) const {
 }
 
 python_executor_pool::slot*
-python_executor_pool::find_free(std::optional<size_t> wanted) {
-  // A job with a slot of its own waits for that, even if others are free.
-  if (wanted)
-    return slots_[*wanted].is_busy ? nullptr : &slots_[*wanted];
+python_executor_pool::find_free(const std::string& kind,
+                                std::optional<int64_t> affinity) {
   auto count = std::min(slots_.size(), limit_);
+  // The embedded executor takes many jobs at once, and needs no copies.
+  if (const auto& first = slots_.front().executor;
+      first != nullptr && first->is_embedded()
+      && (count == 1 || first->lanes() > 1 || kind == "optimizer"))
+    return &slots_.front();
+  // A job with a slot of its own waits for that, even if others are free.
+  if (affinity) {
+    auto home = homes_.emplace(*affinity, homes_.size() % count).first->second;
+    return slots_[home].jobs > 0 ? nullptr : &slots_[home];
+  }
   // Starting an executor is slow. So prefer a free slot whose executor is
   // running, then any free slot, and only then add a slot.
   slot* result = nullptr;
   for (size_t i = 0; i < count; ++i)
-    if (!slots_[i].is_busy
+    if (slots_[i].jobs == 0
         && (result == nullptr || result->executor == nullptr))
       result = &slots_[i];
   return result == nullptr && count < limit_
@@ -163,14 +158,14 @@ python_executor_pool::find_free(std::optional<size_t> wanted) {
 
 python_executor_pool::slot&
 python_executor_pool::acquire(const std::string& kind,
-                              std::optional<size_t> wanted) {
+                              std::optional<int64_t> affinity) {
   std::unique_lock lock{mutex_};
   slot* result = nullptr;
-  while ((result = find_free(wanted)) == nullptr)
+  while ((result = find_free(kind, affinity)) == nullptr)
     released_.wait(lock);
   if (auto loss = losses_.find(kind); loss != losses_.end())
     throw loss->second;
-  result->is_busy = true;
+  ++result->jobs;
   return *result;
 }
 

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "runtime/bridge/pending_steps.hpp"
 #include "runtime/bridge/python_executor.hpp"
 
 #include <condition_variable>
@@ -14,10 +15,14 @@
 
 namespace caps {
 
-/// The executors of one Python task: the subprocesses that have loaded the
-/// user's model, data and loss. A thread takes an executor from the pool for
-/// each job, such as a gradient or an evaluation. Any executor can run any job,
-/// and the pool starts executors as needed. Thread-safe.
+/// The executors of one Python task, which have loaded the user's model, data
+/// and loss. A thread takes an executor from the pool for each job, such as a
+/// gradient or an evaluation. Any executor can run any job, and the pool starts
+/// executors as needed. Thread-safe.
+///
+/// If the first executor is embedded, its GPU has the nodes' vectors. Each
+/// other GPU gets one forked executor, which helps only if the steps are so
+/// large that they do not run side by side in lanes.
 class python_executor_pool {
 public:
   using job_function = std::function<void(python_executor&)>;
@@ -33,11 +38,10 @@ public:
   /// limit.
   void reserve(size_t count);
 
-  /// Calls `job` with exclusive use of an executor. If the executor exits, the
+  /// Calls `job` in its turn at an executor. If the executor exits, the
   /// job is repeated with a new one (see `retry_on_executor_exit`), so an
-  /// interrupted job must leave its inputs unchanged. It is also repeated if
-  /// the GPU was full, and after a `failed_pass_error`. If the executor's GPU
-  /// had the only copy of any vector, the job fails instead.
+  /// interrupted job must leave its inputs unchanged. It is also repeated after
+  /// a `failed_pass_error`.
   ///
   /// Once a job has ended with `executor_lost_error`, later jobs of the same
   /// `kind` fail at once instead of hanging in turn. Other kinds get a new
@@ -45,55 +49,42 @@ public:
   ///
   /// Jobs with the same `affinity`, a node's id, wait for the same executor, so
   /// that they can use its caches. Their results must not depend on that.
-  /// @param inputs vectors that may have yet to be fetched. The executor can
-  ///   use them in the heap, but the job itself must not read them.
   void run(const std::string& kind, std::optional<int64_t> affinity,
-           at::TensorList inputs, const job_function& job);
+           const job_function& job);
 
   void run(const std::string& kind, const job_function& job) {
-    run(kind, std::nullopt, {}, job);
-  }
-
-  /// Implements `task::fetch`.
-  void fetch(const at::Tensor& vector);
-
-  /// Returns the affinity that keeps a node on one GPU; none on the CPU.
-  std::optional<int64_t> device_affinity(int64_t node) const noexcept {
-    return node >= 0 && description_.is_on_device ? std::optional{node}
-                                                  : std::nullopt;
+    run(kind, std::nullopt, job);
   }
 
   const task_wire::description& description() const noexcept {
     return description_;
   }
 
-  shared_heap& heap() const noexcept { return *config_.heap; }
-  resident_vectors& residents() const noexcept { return *config_.residents; }
+  pending_steps& steps() noexcept { return steps_; }
 
 private:
   struct slot {
     size_t index = 0;
     /// Null if it has yet to be started, or was lost.
-    std::unique_ptr<python_executor> executor;
-    bool is_busy = false;
+    std::shared_ptr<python_executor> executor;
+    /// Only an embedded executor has several at a time.
+    int jobs = 0;
   };
 
   /// @throws input_error if the new executor builds a different task
-  std::unique_ptr<python_executor> start_executor(size_t index) const;
+  std::shared_ptr<python_executor> start_executor(size_t index) const;
+  /// Returns the slot's executor, which it starts if there is none.
+  std::shared_ptr<python_executor> executor_in(slot& taken);
   /// Returns a slot that a job can take now, or null. Needs the lock.
-  slot* find_free(std::optional<size_t> wanted);
-  /// Returns the index of the slot that an affinity is tied to.
-  size_t home_of(int64_t affinity);
-  /// Runs a job in the slot `wanted`, or in any.
-  void run_in(std::optional<size_t> wanted, const std::string& kind,
-              const job_function& job);
-  /// Makes one attempt at a job, in an executor that is running.
+  slot* find_free(const std::string& kind, std::optional<int64_t> affinity);
+  slot& acquire(const std::string& kind, std::optional<int64_t> affinity);
+  /// Makes one attempt at a job.
   void attempt(slot& taken, const job_function& job);
-  slot& acquire(const std::string& kind, std::optional<size_t> wanted);
 
   python_executor_config config_;
   size_t description_hash_;
   task_wire::description description_;
+  pending_steps steps_;
   std::mutex mutex_;
   std::condition_variable released_;
   /// Only grows, so references stay valid.

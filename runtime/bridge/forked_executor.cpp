@@ -32,38 +32,33 @@ namespace caps {
 
 namespace {
 
-/// The Python code with which the fork server starts. It removes the working
-/// directory from the module path, so that the user's files cannot shadow the
-/// server's imports, and then imports the archive as a package. The arguments
-/// are the descriptors of the archive, the launch file and the socket.
-constexpr auto fork_server_bootstrap
+/// The Python code with which an interpreter starts. It removes the working
+/// directory from the module path, so that the user's files cannot shadow our
+/// imports, and then imports the archive as a package. The arguments are
+/// descriptors, of which the first is that of the archive.
+constexpr auto executor_bootstrap
   = "import sys; sys.path[:] = filter(None, sys.path); "
     "import os; os.environ.pop('PYTHONSAFEPATH', None); "
     "package = sys.modules['_caps_runtime'] = type(sys)('_caps_runtime'); "
     "package.__path__ = ['{}/' + sys.argv[1]]; "
-    "from _caps_runtime._executor.process.fork_server import main; "
+    "from _caps_runtime._executor.process.{} import main; "
     "main(*map(int, sys.argv[1:]))";
 
 constexpr std::chrono::seconds termination_grace{2};
 
 std::vector<std::string> fork_server_command() {
-  return {python_interpreter(), "-u", "-c",
-          fmt::format(fork_server_bootstrap, descriptor_directory)};
+  return executor_command(python_interpreter(), "fork_server");
 }
 
 std::vector<std::string> fork_server_environment() {
-  auto threads = std::to_string(intra_op_threads());
-  // Results must depend neither on the core count nor on the order of sets.
-  return {"OMP_NUM_THREADS=" + threads, "OPENBLAS_NUM_THREADS=" + threads,
-          "MKL_NUM_THREADS=" + threads, "MKL_DYNAMIC=FALSE", "PYTHONHASHSEED=0",
-          // Python imports `linecache` before the bootstrap code runs, and
-          // must not take it from the working directory.
-          "PYTHONSAFEPATH=1",
-          // Keep freed activations instead of faulting them in at every step.
-          "MALLOC_MMAP_THRESHOLD_=33554432",
-          "MALLOC_TRIM_THRESHOLD_=1073741824",
-          // Do not pass on the server that this process may have inherited.
-          fmt::format("{}=", python_fork_server::variable)};
+  auto result = executor_environment();
+  result.insert(
+    result.end(),
+    {// Keep freed activations instead of faulting them in at every step.
+     "MALLOC_MMAP_THRESHOLD_=33554432", "MALLOC_TRIM_THRESHOLD_=1073741824",
+     // Do not pass on the server that this process may have inherited.
+     fmt::format("{}=", python_fork_server::variable)});
+  return result;
 }
 
 /// Returns a file with the directory, command and environment that an executor
@@ -79,10 +74,6 @@ unique_fd make_launch_file() {
     if (entry != nullptr)
       content.append(1, '\0').append(entry);
   return make_memory_file("Python launch", content);
-}
-
-unique_fd make_archive_file() {
-  return make_memory_file("Python executor", python_executor_archive());
 }
 
 /// Starts a server that lives as long as this process, and makes it the current
@@ -142,6 +133,26 @@ std::optional<Report> receive_report(int socket) {
 }
 
 } // namespace
+
+std::vector<std::string> executor_command(const std::string& interpreter,
+                                          std::string_view module) {
+  return {interpreter, "-u", "-c",
+          fmt::format(executor_bootstrap, descriptor_directory, module)};
+}
+
+std::vector<std::string> executor_environment() {
+  auto threads = std::to_string(intra_op_threads());
+  // Results must depend neither on the core count nor on the order of sets.
+  return {"OMP_NUM_THREADS=" + threads, "OPENBLAS_NUM_THREADS=" + threads,
+          "MKL_NUM_THREADS=" + threads, "MKL_DYNAMIC=FALSE", "PYTHONHASHSEED=0",
+          // Python imports `linecache` before the bootstrap code runs, and
+          // must not take it from the working directory.
+          "PYTHONSAFEPATH=1"};
+}
+
+unique_fd make_archive_file() {
+  return make_memory_file("Python executor", python_executor_archive());
+}
 
 std::string executor_pytorch_version() {
   return first_pytorch_version.load();

@@ -5,12 +5,25 @@
 #include <chrono>
 #include <optional>
 #include <string>
+#include <string_view>
+#include <vector>
 
 #include <sys/types.h>
 
 namespace caps {
 
 struct python_fork_server;
+
+/// The command that calls `main` in a module of _executor/process. Append the
+/// descriptor of `make_archive_file`, and the other arguments of `main`.
+std::vector<std::string> executor_command(const std::string& interpreter,
+                                          std::string_view module);
+
+/// The variables that this command needs, as "NAME=value".
+std::vector<std::string> executor_environment();
+
+/// Returns a file with the executors' Python code.
+unique_fd make_archive_file();
 
 /// The settings of a new executor. It also inherits the environment, working
 /// directory, standard error and resource limits of this process.

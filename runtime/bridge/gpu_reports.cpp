@@ -17,6 +17,7 @@ struct gpu_reports {
   std::mutex mutex;
   std::string description;
   int64_t peak_bytes = 0;
+  std::string obstacle;
   std::vector<std::string> operators;
   /// Lets the recorder's thread poll without the mutex, which must not be
   /// locked when this process forks.
@@ -30,12 +31,21 @@ gpu_reports& own_gpu_reports() {
 
 } // namespace
 
-void note_task_gpu(const std::string& description, int64_t peak_bytes) {
+void note_task_gpu(const std::string& description, int64_t peak_bytes,
+                   const std::string& obstacle) {
   auto& reports = own_gpu_reports();
   std::lock_guard lock{reports.mutex};
   if (reports.description.empty())
     reports.description = description;
   reports.peak_bytes = std::max(reports.peak_bytes, peak_bytes);
+  if (reports.obstacle.empty())
+    reports.obstacle = obstacle;
+}
+
+std::string graph_obstacle() {
+  auto& reports = own_gpu_reports();
+  std::lock_guard lock{reports.mutex};
+  return reports.obstacle;
 }
 
 std::string gpu_in_use() {

@@ -10,7 +10,11 @@
 namespace caps {
 
 /// Takes a `channel_wire::gpu_usage`.
-void note_task_gpu(const std::string& description, int64_t peak_bytes);
+void note_task_gpu(const std::string& description, int64_t peak_bytes,
+                   const std::string& obstacle);
+
+/// Why the task's steps do not run as CUDA graphs; empty if nothing is known.
+std::string graph_obstacle();
 
 /// Describes the GPU of the task's executors, or else that of the built-in
 /// models, as in "NVIDIA H200, CUDA 13.0, cuDNN 9.19.0". Empty on the CPU.

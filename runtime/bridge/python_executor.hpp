@@ -2,17 +2,19 @@
 
 #include "models/tensor/parameter_layout.hpp"
 #include "runtime/bridge/executor_channel.hpp"
-#include "runtime/bridge/resident_vectors.hpp"
 #include "runtime/bridge/shared_heap.hpp"
 #include "runtime/bridge/task_wire.hpp"
 
 #include <ATen/core/Tensor.h>
 
+#include <atomic>
 #include <chrono>
 #include <map>
 #include <memory>
+#include <mutex>
 #include <optional>
 #include <string>
+#include <thread>
 #include <vector>
 
 namespace caps {
@@ -20,8 +22,8 @@ namespace caps {
 /// What all executors of a task start with.
 struct python_executor_config {
   task_wire::settings settings;
+  /// The memory of the forked executors.
   std::shared_ptr<shared_heap> heap;
-  std::shared_ptr<resident_vectors> residents;
   std::shared_ptr<source_files> sources;
   /// Time limit of one batch; zero for none.
   std::chrono::nanoseconds timeout{0};
@@ -43,16 +45,20 @@ inline task_wire::place wire_place(const shared_vector& vector) {
   return {vector.tensor.scalar_type(), vector.tensor.numel(), vector.offset};
 }
 
-/// One executor: a Python subprocess that has loaded the user's task (model,
-/// data and loss). This class sends it requests, and places their vectors in
-/// the shared heap. Not thread-safe; threads get exclusive use of an executor
-/// from `python_executor_pool`.
+/// One executor: Python code that has loaded the user's task (model, data and
+/// loss), in a forked process or embedded in this one. This class sends it
+/// requests, and places their vectors in its heap. A thread must have its turn
+/// for that.
 class python_executor {
 public:
-  /// Starts the process and waits until it has loaded the task. Throws like
+  /// Starts the executor and waits until it has loaded the task. Throws like
   /// `executor_channel::call`.
-  /// @param index the executor's position in its pool
-  python_executor(const python_executor_config& config, size_t index);
+  /// @param may_embed whether a task on a GPU runs in this process
+  python_executor(const python_executor_config& config, bool may_embed);
+
+  bool is_embedded() const noexcept { return is_embedded_; }
+
+  const task_wire::loaded& loaded() const noexcept { return loaded_; }
 
   const task_wire::description& description() const noexcept {
     return description_;
@@ -69,12 +75,10 @@ public:
   template <class Request, class Reply = typename Request::reply>
   Reply call(const Request& request, int64_t batches = 1) {
     try {
-      if (job_)
-        channel_.call(*std::exchange(job_, std::nullopt), timeout_);
-      channel_.post(request, time_limit(batches));
-      return channel_.next_message().as<Reply>();
+      channel_->post(request, time_limit(batches));
+      return channel_->next_message().as<Reply>();
     } catch (const executor_exit_error&) {
-      channel_.kill(); // its child processes must not write to freed vectors
+      channel_->kill(); // its child processes must not write to freed vectors
       throw;
     } catch (...) {
       last_structure.reset();
@@ -82,27 +86,25 @@ public:
     }
   }
 
-  /// Call it before the requests of each job.
-  /// @param failed_passes see `task_wire::begin_job`
-  void begin_job(const std::vector<uint64_t>& failed_passes);
+  /// Waits until this thread has the executor to itself, unless it has already.
+  void take_turn();
+  void end_turn() noexcept;
 
-  /// Makes a vector that a request has written readable in the heap.
-  void fetch(const shared_vector& result);
+  /// Ends this thread's turn, and waits until a lane has done what is queued.
+  void await(const task_wire::lane_work& work);
 
-  /// Leaves that vector on the GPU instead, until the pool fetches it. Call
-  /// this after the last request that may fail.
-  /// @param kind if the results of this kind are usually read, it is fetched
-  void keep(const shared_vector& result,
-            std::optional<resident_vectors::series> kind = {});
+  /// The latest `lane_work::lanes`; at first 0. Thread-safe.
+  int64_t lanes() const noexcept { return lanes_; }
 
-  /// Lets the GPU keep its copy of `vector`, which the job has read.
-  void keep_input(const at::Tensor& vector);
+  /// Returns memory for the scores of so many pending steps; undefined if the
+  /// executor has no lanes.
+  at::Tensor new_scores(size_t steps) const;
 
   /// Returns the model as the previous request has left it, in new vectors.
   heap_model fetch_model();
 
   /// Tells the process to exit, without waiting.
-  void close() noexcept { channel_.close(); }
+  void close() noexcept { channel_->close(); }
 
   /// The optimizer structure (its state without the tensors' values, as JSON)
   /// that this executor last received or returned, if known. A request omits
@@ -117,7 +119,7 @@ public:
 
   // -- arguments of requests --------------------------------------------------
 
-  shared_heap& heap() const noexcept { return *heap_; }
+  vector_heap& heap() const noexcept { return *heap_; }
 
   /// The dtype of the weights, gradients and buffers in requests.
   at::ScalarType dtype() const noexcept { return description_.dtype; }
@@ -131,14 +133,8 @@ public:
   heap_model share(const at::Tensor& weights, const at::Tensor& buffers) const;
 
   /// Like `share`, but the executor may also update the weights.
-  heap_model copy_of(const at::Tensor& weights, const at::Tensor& buffers);
-
-  /// Returns a copy of a vector for the executor to update; see `copy`.
-  shared_vector copy_of(const at::Tensor& vector, at::ScalarType type);
-
-  /// Copies a vector that may be on the GPU. The executor then makes the copy,
-  /// so call this before the job's first request.
-  void copy(const shared_vector& target, const at::Tensor& source);
+  heap_model copy_of(const at::Tensor& weights,
+                     const at::Tensor& buffers) const;
 
   /// Whether `part` has all parameters of the model. It may instead be a
   /// subset, such as a server's slice.
@@ -166,14 +162,14 @@ private:
   std::chrono::nanoseconds time_limit(int64_t batches) const;
 
   std::chrono::nanoseconds timeout_;
-  std::shared_ptr<shared_heap> heap_;
-  std::shared_ptr<resident_vectors> residents_;
-  size_t index_;
-  /// Whether the run has differential privacy.
-  bool is_private_ = false;
-  /// The request that has yet to precede the current job's first one.
-  std::optional<task_wire::begin_job> job_;
-  executor_channel channel_;
+  std::shared_ptr<vector_heap> heap_;
+  std::unique_ptr<executor_channel> channel_;
+  bool is_embedded_ = false;
+  task_wire::loaded loaded_;
+  c10::Device device_ = at::kCPU;
+  std::mutex turn_;
+  std::atomic<std::thread::id> turn_owner_;
+  std::atomic<int64_t> lanes_ = 0;
   task_wire::description description_;
   size_t description_hash_ = 0;
   int64_t numel_ = 0;

@@ -1,7 +1,7 @@
 // Holds one node's state of a task's torch.optim optimizer, and passes it to a
 // Python process for each step. Any of the task's processes (executors) can
-// thus take the step, or repeat it after a crash, unless the state has stayed
-// on a GPU. The state consists of flat vectors, and a `structure`: JSON with
+// thus take the step, or repeat it after a crash.
+// The state consists of flat vectors, and a `structure`: JSON with
 // everything else. `is_plain` means that a step is exactly w - lr * g.
 
 #include "runtime/bridge/python_optimizer.hpp"
@@ -14,7 +14,6 @@
 #include <algorithm>
 #include <cmath>
 #include <map>
-#include <ranges>
 #include <sstream>
 #include <tuple>
 #include <utility>
@@ -39,16 +38,17 @@ struct optimizer_recipe {
 
 python_optimizer::python_optimizer(
   std::shared_ptr<const optimizer_recipe> recipe,
-  std::shared_ptr<const parameter_layout> layout)
+  std::shared_ptr<const parameter_layout> layout, c10::Device device)
   : optimizer(recipe->described.rate), recipe_(std::move(recipe)),
-    layout_(std::move(layout)) {}
+    layout_(std::move(layout)), device_(device) {}
 
 exported_state python_optimizer::export_state(python_executor& executor) const {
   exported_state result{{.field = recipe_->field, .steps = state_.steps}};
   if (!executor.is_whole(*layout_))
     result.optimizer_state.parameters = executor.indices_of(layout_.get());
   for (const auto& [name, vector] : state_.vectors) {
-    result.vectors[name] = executor.copy_of(vector, vector.scalar_type());
+    result.vectors[name]
+      = executor.heap().copy_of(vector, vector.scalar_type());
     result.optimizer_state.vectors[name] = wire_place(result.vectors[name]);
   }
   // Federated clients start a new optimizer in every round. Offering the
@@ -86,18 +86,17 @@ void python_optimizer::import_state(python_executor& executor,
   if (state_.structure.empty()) // no step has filled the offered vectors
     exported.vectors.clear();
   state_.vectors.clear();
-  for (const auto& [name, vector] : exported.vectors) {
-    executor.keep(vector);
-    state_.vectors[name] = executor.description().is_on_device
-                             ? vector.tensor
-                             : spillable(vector.tensor);
-  }
+  for (const auto& [name, vector] : exported.vectors)
+    state_.vectors[name] = spillable(vector.tensor);
   if (returned.applied_rate)
     applied_rate_ = returned.applied_rate;
 }
 
-std::vector<at::Tensor> python_optimizer::inputs() const {
-  return std::ranges::to<std::vector>(std::views::values(state_.vectors));
+void python_optimizer::keep_state_with_node() {
+  if (device_.is_cpu())
+    for (auto& [name, vector] : state_.vectors)
+      if (!vector.is_cpu())
+        vector = spillable(vector.cpu());
 }
 
 task_wire::step_rates python_optimizer::rates() const {
@@ -121,13 +120,12 @@ shared_vector python_optimizer::as_whole(python_executor& executor,
 void python_optimizer::step(const at::Tensor& weights,
                             const at::Tensor& gradient,
                             const at::Tensor& next) {
-  take_step(weights, gradient, next, /*node=*/-1, /*may_keep=*/false);
+  take_step(weights, gradient, next);
   count_step(weights.element_size());
 }
 
 remote_step python_optimizer::begin_step(const at::Tensor& weights,
-                                         const at::Tensor& gradient,
-                                         int64_t node) {
+                                         const at::Tensor& gradient) {
   count_step(weights.element_size());
   auto pool = recipe_->pool;
   auto next = weights.new_empty({weights.numel()});
@@ -135,29 +133,27 @@ remote_step python_optimizer::begin_step(const at::Tensor& weights,
   auto state = std::exchange(state_, {});
   stepping_ = std::make_shared<python_optimizer>(*this);
   stepping_->state_ = std::move(state);
-  auto work = [node, inputs = std::tuple{stepping_, weights, gradient,
-                                         next}]() mutable {
+  auto work = [inputs
+               = std::tuple{stepping_, weights, gradient, next}]() mutable {
     auto [rule, old, direction, result] = std::move(inputs); // frees them early
-    auto& executors = *rule->recipe_->pool;
+    auto& steps = rule->recipe_->pool->steps();
     try {
-      rule->take_step(old, direction, result, node, /*may_keep=*/true);
+      rule->take_step(old, direction, result);
     } catch (const std::exception&) {
-      // The failed run saves the old weights, unless they are lost too.
+      // The failed run saves the old weights.
       try {
-        executors.fetch(old);
-      } catch (const lost_vector_error&) {
-        throw;
+        steps.await(old);
       } catch (const std::exception&) { // of an earlier step, as this one's is
       }
       result.copy_(old);
       throw;
     }
-    executors.residents().end_step(result);
+    steps.end(result);
   };
   step_ = std::async(std::launch::deferred, std::move(work)).share();
-  pool->residents().begin_step(next, step_);
+  pool->steps().begin(next, step_);
   return {next, [step = step_] { step.wait(); },
-          [pool, next] { pool->fetch(next); }};
+          [pool, next] { pool->steps().await(next); }};
 }
 
 void python_optimizer::settle() {
@@ -170,24 +166,14 @@ void python_optimizer::settle() {
 
 void python_optimizer::take_step(const at::Tensor& weights,
                                  const at::Tensor& gradient,
-                                 const at::Tensor& next, int64_t node,
-                                 bool may_keep) {
+                                 const at::Tensor& next) {
   settle();
   auto& pool = *recipe_->pool;
-  // A part of the model, such as a server's slice, is copied on the host.
+  pool.steps().await(weights);
   auto is_whole
     = layout_->entries().size() == pool.description().parameters.size();
-  if (!is_whole) {
-    pool.fetch(weights);
-    pool.fetch(gradient);
-  }
-  // A gradient that is only on the GPU is the task's own, so nothing was added.
-  auto skipped = pool.residents().only_holder(gradient)
-                   ? missing_gradients()
-                   : skipped_tensors(*layout_, gradient);
+  auto skipped = skipped_tensors(*layout_, gradient);
   skipped.resize(layout_->entries().size());
-  auto vectors = inputs();
-  vectors.insert(vectors.end(), {weights, gradient});
   auto job = [&](python_executor& executor) {
     auto direction = as_whole(executor, gradient);
     // The executor updates a copy of the weights, so that a retry finds the
@@ -197,23 +183,18 @@ void python_optimizer::take_step(const at::Tensor& weights,
     auto target = is_direct ? executor.heap().output(next, executor.dtype())
                             : executor.new_vector();
     if (is_whole)
-      executor.copy(target, weights);
+      executor.heap().copy(target.tensor, weights);
     else
       executor.scatter(*layout_, weights, target.tensor);
     auto exported = export_state(executor);
     auto returned = executor.call(task_wire::optimizer_step{
       target.offset, direction.offset, std::move(exported.optimizer_state),
       rates(), skipped});
-    auto keeps = may_keep && target.tensor.is_same(next);
-    if (!keeps)
-      executor.fetch(target);
     import_state(executor, std::move(exported), std::move(returned));
-    if (keeps)
-      executor.keep(target, {{node, recipe_->field}});
-    else
-      executor.heap().copy(next, executor.gather(*layout_, target.tensor));
+    keep_state_with_node();
+    executor.heap().copy(next, executor.gather(*layout_, target.tensor));
   };
-  pool.run("optimizer", pool.device_affinity(node), vectors, job);
+  pool.run("optimizer", job);
 }
 
 void python_optimizer::count_step(int64_t element_size) const {
@@ -235,12 +216,11 @@ std::set<std::string> python_optimizer::state_names() {
 void python_optimizer::read_state(const std::string& name,
                                   const at::Tensor& result) {
   settle();
-  recipe_->pool->run("optimizer", {}, inputs(), [&](python_executor& executor) {
+  recipe_->pool->run("optimizer", [&](python_executor& executor) {
     auto values = executor.new_vector();
     auto exported = export_state(executor);
     executor.call(task_wire::read_optimizer_state{
       values.offset, exported.optimizer_state, name});
-    executor.fetch(values);
     executor.heap().copy(result, executor.gather(*layout_, values.tensor));
   });
 }
@@ -248,7 +228,7 @@ void python_optimizer::read_state(const std::string& name,
 void python_optimizer::write_state(const std::string& name,
                                    const at::Tensor& value) {
   settle();
-  recipe_->pool->run("optimizer", {}, inputs(), [&](python_executor& executor) {
+  recipe_->pool->run("optimizer", [&](python_executor& executor) {
     auto values = as_whole(executor, value);
     auto exported = export_state(executor);
     auto returned = executor.call(task_wire::write_optimizer_state{
@@ -259,10 +239,6 @@ void python_optimizer::write_state(const std::string& name,
 
 void python_optimizer::visit_state(state_visitor& visitor) {
   settle();
-  auto* writer = dynamic_cast<state_writer*>(&visitor);
-  if (!is_state_reader(visitor) && !(writer != nullptr && writer->moves_state))
-    for (const auto& vector : inputs())
-      recipe_->pool->fetch(vector);
   optimizer::visit_state(visitor);
   visit_value(visitor, "applied_rate", applied_rate_);
   visitor.integer("steps", state_.steps);
@@ -295,8 +271,9 @@ public:
 
   std::unique_ptr<optimizer>
   make(std::shared_ptr<const parameter_layout> layout,
-       at::TensorOptions) const override {
-    return std::make_unique<python_optimizer>(recipe_, std::move(layout));
+       at::TensorOptions options) const override {
+    return std::make_unique<python_optimizer>(recipe_, std::move(layout),
+                                              options.device());
   }
 
 private:

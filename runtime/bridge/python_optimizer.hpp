@@ -8,9 +8,9 @@
 #include <memory>
 #include <string>
 
-// A task's torch.optim optimizers, which step in its executors (Python
-// subprocesses). This process holds their state, unless it is on a GPU, and
-// passes it with each request; see _executor/optimization/optimizers.py.
+// A task's torch.optim optimizers, which step in its executors. The
+// runtime holds their state, and passes it with each request; see
+// _executor/optimization/optimizers.py.
 
 namespace caps {
 
@@ -18,7 +18,7 @@ namespace caps {
 task_optimizers
 python_optimizers(const std::shared_ptr<python_executor_pool>& pool);
 
-/// A copy of an optimizer's state in the shared heap, which an executor
+/// A copy of an optimizer's state in the executor's heap, which an executor
 /// updates. The original is kept, so that the request can be repeated if the
 /// executor crashes.
 struct exported_state {
@@ -33,8 +33,10 @@ struct optimizer_recipe;
 /// such as Adam's moments, and passes it to an executor for each step.
 class python_optimizer final : public optimizer {
 public:
+  /// @param device that of the node's vectors
   python_optimizer(std::shared_ptr<const optimizer_recipe> recipe,
-                   std::shared_ptr<const parameter_layout> layout);
+                   std::shared_ptr<const parameter_layout> layout,
+                   c10::Device device);
 
   /// Waits for a pending step, which would otherwise keep the executors alive.
   ~python_optimizer() override {
@@ -44,13 +46,10 @@ public:
 
   python_optimizer(const python_optimizer&) = default;
 
-  /// Copies the state to the shared heap. The caller must send the result in
-  /// the executor's next request, because this notes that the executor has the
-  /// state's structure, which later requests then omit.
+  /// Copies the state to the executor's heap. The caller must send the result
+  /// in the executor's next request, because this notes that the executor has
+  /// the state's structure, which later requests then omit.
   exported_state export_state(python_executor& executor) const;
-
-  /// Returns the state's vectors, which are inputs of a job that exports them.
-  std::vector<at::Tensor> inputs() const;
 
   /// Returns the settings of the next step.
   task_wire::step_rates rates() const;
@@ -61,6 +60,10 @@ public:
   void import_state(python_executor& executor, exported_state exported,
                     task_wire::optimizer_output returned);
 
+  /// Moves that state off the GPU if the node's vectors are not there. Call it
+  /// once the executor's kernels have been waited for.
+  void keep_state_with_node();
+
   /// Reports the memory traffic of one step, from which its simulated time
   /// follows.
   /// @param element_size the size of one weight, in bytes
@@ -69,8 +72,8 @@ public:
   void step(const at::Tensor& weights, const at::Tensor& gradient,
             const at::Tensor& next) override;
   bool is_remote() const noexcept override { return true; }
-  remote_step begin_step(const at::Tensor& weights, const at::Tensor& gradient,
-                         int64_t node) override;
+  remote_step begin_step(const at::Tensor& weights,
+                         const at::Tensor& gradient) override;
   bool is_plain() const noexcept override;
   bool skips_tensors() const noexcept override { return true; }
   bool updates_state_in_place() const noexcept override { return false; }
@@ -85,10 +88,8 @@ private:
   shared_vector as_whole(python_executor& executor,
                          const at::Tensor& values) const;
   /// Takes a step on this thread, and writes the new parameters to `next`.
-  /// @param may_keep whether `next` may stay on the GPU, where it must not
-  /// change
   void take_step(const at::Tensor& weights, const at::Tensor& gradient,
-                 const at::Tensor& next, int64_t node, bool may_keep);
+                 const at::Tensor& next);
   /// Waits for the step of `begin_step`, and adopts its state or rethrows.
   void settle();
 
@@ -103,6 +104,7 @@ private:
 
   std::shared_ptr<const optimizer_recipe> recipe_;
   std::shared_ptr<const parameter_layout> layout_;
+  c10::Device device_;
   step_state state_;
   /// While a step is pending, the copy of this object that has the state.
   std::shared_ptr<python_optimizer> stepping_;

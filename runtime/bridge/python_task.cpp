@@ -1,6 +1,6 @@
-// Loads a user's PyTorch model, data and loss (a task) in Python subprocesses,
-// which compute its gradients and evaluations for all nodes. These subprocesses
-// are called executors. Vectors pass to them through a heap in shared memory.
+// Loads a user's PyTorch model, data and loss (a task) in Python executors,
+// which compute its gradients and evaluations for all nodes. Vectors pass to
+// them through a heap: shared memory, or the memory of the task's GPU.
 
 #include "runtime/bridge/python_task.hpp"
 
@@ -40,7 +40,9 @@ public:
     learn_form(); // now, because no executor may be free at a stop
   }
 
-  void fetch(const at::Tensor& vector) const override { pool_.fetch(vector); }
+  void fetch(const at::Tensor& vector) const override {
+    pool_.steps().await(vector);
+  }
 
   python_executor_pool& pool() const noexcept { return pool_; }
 
@@ -115,7 +117,6 @@ public:
         = executor.copy_of(describe().start.weights, describe().start.buffers);
       executor.call(task_wire::load_state_dict{
         model.offsets(), contents.metadata, contents.tensors, origin});
-      executor.fetch(model.weights);
       heap_->copy(weights, model.weights.tensor);
       heap_->copy(buffers, model.buffers.tensor);
     });
@@ -189,7 +190,8 @@ private:
 
 task_description
 describe_executor_task(const task_wire::description& description,
-                       const heap_model& start, const scenario& config) {
+                       const heap_model& start, std::optional<task_gpu> gpu,
+                       const scenario& config) {
   parameter_layout layout;
   for (const auto& parameter : description.parameters) {
     auto index = layout.add(parameter.name, parameter.shape,
@@ -209,19 +211,18 @@ describe_executor_task(const task_wire::description& description,
   std::vector<model_part> parts;
   for (const auto& part : description.parts)
     parts.push_back({part.name, part.tensors, part.owners});
-  return {.layout
-          = with_parameter_roles(std::move(layout), config.parameter_roles),
-          .start = {start.weights.tensor, start.buffers.tensor.clone()},
-          .is_dynamic = true,
-          .is_fork_safe = false,
-          .has_whole_set_metrics = description.has_whole_set_metrics,
-          .has_custom_step = description.has_custom_step,
-          .clips_per_sample = description.clips_per_sample,
-          .has_executors = true,
-          .keeps_vectors = description.is_on_device
-                           && description.optimizers.contains("optimizer")
-                           && !description.has_custom_step,
-          .parts = std::move(parts)};
+  return {
+    .layout = with_parameter_roles(std::move(layout), config.parameter_roles),
+    .start = {start.weights.tensor.cpu(), start.buffers.tensor.cpu().clone()},
+    .is_dynamic = true,
+    .is_fork_safe = false,
+    .has_whole_set_metrics = description.has_whole_set_metrics,
+    .has_custom_step = description.has_custom_step,
+    .clips_per_sample = description.clips_per_sample,
+    .has_executors = true,
+    .is_on_device = description.is_on_device,
+    .gpu = gpu,
+    .parts = std::move(parts)};
 }
 
 /// Converts to Python's dialect of JSON, which has Infinity and NaN.
@@ -254,7 +255,6 @@ python_executor_config task_executor_config(const scenario& scenario) {
                        .saves_frozen = scenario.checkpoint_tensors == "all",
                        .device_slot = own_device_share().slot(0)},
           .heap = std::make_shared<shared_heap>(),
-          .residents = std::make_shared<resident_vectors>(),
           .sources = scenario.sources,
           .timeout = scenario.task.timeout};
 }
@@ -267,13 +267,16 @@ loaded_task start_python_task(const scenario& scenario) {
   std::unique_ptr<python_executor> first;
   heap_model start;
   retry_on_executor_exit([&] {
-    first = std::make_unique<python_executor>(config, /*index=*/0);
+    first = std::make_unique<python_executor>(config, /*may_embed=*/true);
     start = first->fetch_model();
   });
   auto description = first->description();
+  std::optional<task_gpu> gpu;
+  if (first->is_embedded())
+    gpu = {c10::Device{first->loaded().device}, first->loaded().free_bytes};
   auto model = std::make_shared<python_task>(
-    describe_executor_task(description, start, scenario), std::move(config),
-    std::move(first));
+    describe_executor_task(description, start, gpu, scenario),
+    std::move(config), std::move(first));
   loaded_task result{model, {}, description.dtype == at::kDouble};
   std::shared_ptr<python_executor_pool> pool{model, &model->pool()};
   result.optimizers = python_optimizers(pool);

@@ -1,6 +1,6 @@
 // Computes a node's gradients, and runs its consecutive local steps, in a
-// Python subprocess (an executor) that has loaded the user's task. Vectors pass
-// through a heap in shared memory. The other end is
+// Python executor that has loaded the user's task. Vectors pass through its
+// heap. The other end is
 // _executor/tasks/training.py.
 
 #include "runtime/bridge/python_training.hpp"
@@ -29,9 +29,7 @@ constexpr double step_report_seconds = 0.05;
 /// Describes where a node's batches come from. The constructor may itself take
 /// an executor from the pool, so do not call it from within a job.
 struct batch_origin {
-  batch_origin(const python_executor_pool& pool, const dataset* data,
-               int64_t node)
-    : affinity(pool.device_affinity(node)) {
+  batch_origin(const dataset* data, int64_t node) {
     if (data == nullptr)
       return;
     common.split = remote_split(*data);
@@ -49,7 +47,7 @@ struct batch_origin {
   /// The fields that are the same for all batches.
   task_wire::training_batch common;
   /// The node, if one executor should serve all its batches, because it holds
-  /// an open stream or prefetched batches, or to keep the node on one GPU.
+  /// an open stream or prefetched batches.
   std::optional<int64_t> affinity;
 };
 
@@ -97,22 +95,26 @@ step_record read_step(task_wire::step_report report) {
   return result;
 }
 
-/// Makes a result of a request the value of `target`, which it may be already.
-/// @param kind set if it may stay on the GPU
-void deliver(python_executor& executor, const shared_vector& result,
-             const at::Tensor& target,
-             std::optional<resident_vectors::series> kind) {
-  if (kind && result.tensor.is_same(target))
-    return executor.keep(result, std::move(kind));
-  executor.fetch(result);
-  executor.heap().copy(target, result.tensor);
+int64_t address_of(const at::Tensor& scores) {
+  return scores.defined() ? reinterpret_cast<int64_t>(scores.data_ptr()) : 0;
 }
 
-std::optional<resident_vectors::series>
-series_of(const gradient_tensors& tensors, int64_t node, const char* name) {
-  if (!tensors.may_stay_on_device)
-    return std::nullopt;
-  return {{node, name}};
+/// Waits for a lane, and replaces the placeholders in its reports.
+void complete_reports(python_executor& executor,
+                      const task_wire::lane_work& work,
+                      const at::Tensor& scores,
+                      std::span<task_wire::step_report> reports) {
+  executor.await(work);
+  const auto* row = scores.const_data_ptr<double>();
+  for (auto& report : reports) {
+    if (!report.is_pending)
+      continue;
+    const auto* next = std::exchange(row, row + work.row_size);
+    report.norm = *next++;
+    report.batches.at(0).loss = *next++;
+    for (auto& [name, value] : report.batches.front().metrics)
+      value = *next++;
+  }
 }
 
 /// Computes one step's gradient in `executor`. The node's weights, buffers and
@@ -142,20 +144,23 @@ task_wire::step_report gradient_in(python_executor& executor,
     exported = custom->export_state(executor);
     message.optimizer_state = std::move(exported.optimizer_state);
   }
+  auto scores = executor.new_scores(1);
+  message.scores = address_of(scores);
   auto reply = executor.call(message, batches);
+  if (reply.lane)
+    complete_reports(executor, *reply.lane, scores, {&reply.report, 1});
   // Fetching changed weights and importing the optimizer's state may take
   // further requests. Change the node's tensors only after those.
   auto weights = reply.has_new_weights
                    ? spillable(executor.fetch_model().weights.tensor.to(
                        tensors.weights.options()))
                    : tensors.weights;
-  deliver(executor, gradient, tensors.gradient,
-          series_of(tensors, request.batches.front().node, "gradient"));
-  if (custom != nullptr)
+  heap.copy(tensors.gradient, gradient.tensor);
+  if (custom != nullptr) {
     custom->import_state(executor, std::move(exported),
                          std::move(reply.optimizer_state.value()));
-  if (tensors.may_stay_on_device)
-    executor.keep_input(tensors.weights);
+    custom->keep_state_with_node();
+  }
   tensors.weights = std::move(weights);
   heap.copy(tensors.buffers, model.buffers.tensor);
   return std::move(reply.report);
@@ -179,6 +184,7 @@ public:
   std::vector<step_record> steps(std::span<const session_step> planned,
                                  bool is_last) override {
     task_wire::train message{.seconds = step_report_seconds};
+    executor_.take_turn();
     if (!copy_.weights.tensor.defined())
       message.start = start();
     auto begin = std::chrono::steady_clock::now();
@@ -191,8 +197,14 @@ public:
       message.steps.push_back(describe(step.request));
     }
     message.is_last = is_last && message.steps.size() == planned.size();
+    auto scores = executor_.new_scores(message.steps.size());
+    message.scores = address_of(scores);
     auto reply = executor_.call(
       message, std::ssize(planned.front().request.batches) + 1);
+    if (reply.optimizer_states)
+      import_states(std::move(*reply.optimizer_states));
+    if (reply.lane)
+      complete_reports(executor_, *reply.lane, scores, reply.reports);
     std::vector<step_record> result;
     for (auto& report : reply.reports)
       result.push_back(complete_step(std::move(report)));
@@ -201,7 +213,7 @@ public:
     for (auto& record : result)
       record.time = elapsed / std::ssize(result);
     if (reply.optimizer_states)
-      finish(std::move(*reply.optimizer_states));
+      finish();
     return result;
   }
 
@@ -220,7 +232,8 @@ public:
       reply = executor_.call<channel_wire::done, decltype(reply)>({}, batches);
     }
     auto& returned = std::get<task_wire::function_values>(reply);
-    finish(std::move(returned.optimizer_states));
+    import_states(std::move(returned.optimizer_states));
+    finish();
     auto record = read_step(std::move(returned.report));
     tensors_.norm = record.norm;
     return {{std::move(returned.values), returned.has_stepped},
@@ -233,12 +246,7 @@ private:
   /// the session's first request.
   task_wire::session_start start() {
     auto& heap = executor_.heap();
-    // A built-in optimizer updates the copy in the heap, and not on a GPU.
-    copy_ = task_optimizers_.empty()
-              ? executor_.share(
-                  heap.copy_of(tensors_.weights, executor_.dtype()).tensor,
-                  tensors_.buffers)
-              : executor_.copy_of(tensors_.weights, tensors_.buffers);
+    copy_ = executor_.copy_of(tensors_.weights, tensors_.buffers);
     gradient_ = tensors_.gradient.defined()
                   ? heap.output(tensors_.gradient, executor_.dtype())
                   : executor_.new_vector();
@@ -264,31 +272,29 @@ private:
     return result;
   }
 
-  /// Takes the model and the optimizers' state back.
-  void finish(std::vector<task_wire::optimizer_output> optimizer_states) {
-    const auto& weights = copy_.weights.tensor;
-    auto kind = series_of(tensors_, request_.node, "optimizer");
-    auto keeps_weights
-      = kind && weights.options().type_equal(tensors_.weights.options());
-    if (keeps_weights)
-      executor_.keep(copy_.weights, std::move(kind));
-    else
-      executor_.fetch(copy_.weights);
-    if (tensors_.gradient.defined())
-      deliver(executor_, gradient_, tensors_.gradient,
-              series_of(tensors_, request_.node, "gradient"));
+  void import_states(std::vector<task_wire::optimizer_output> returned) {
+    // The originals keep the vectors alive for a lane.
     for (size_t i = 0; i < task_optimizers_.size(); ++i)
-      task_optimizers_[i]->import_state(executor_, std::move(states_[i]),
-                                        std::move(optimizer_states.at(i)));
-    executor_.heap().copy(tensors_.buffers, copy_.buffers.tensor);
-    if (keeps_weights) {
-      tensors_.weights = weights;
-      return;
-    }
+      task_optimizers_[i]->import_state(executor_, states_[i],
+                                        std::move(returned.at(i)));
+  }
+
+  /// Takes the model back.
+  void finish() {
+    auto [trained, buffers] = std::exchange(copy_, {});
+    const auto& weights = trained.tensor;
+    if (tensors_.gradient.defined())
+      executor_.heap().copy(tensors_.gradient, gradient_.tensor);
+    executor_.heap().copy(tensors_.buffers, buffers.tensor);
+    for (auto* task_rule : task_optimizers_)
+      task_rule->keep_state_with_node();
+    terms_.clear();
+    states_.clear();
     // Replace the node's weights only if they have changed. The comparison is
     // cheap after a step, because it ends at the first difference.
-    if (!has_tail(weights, 0,
-                  tensors_.weights.to(weights.options()).contiguous()))
+    if (!weights.is_cpu()
+        || !has_tail(weights, 0,
+                     tensors_.weights.to(weights.options()).contiguous()))
       tensors_.weights = spillable(weights.to(tensors_.weights.options()));
   }
 
@@ -371,13 +377,10 @@ gradient_summary compute_in_executor(python_executor_pool& pool,
                                      gradient_tensors& tensors,
                                      const step_request& request) {
   const auto& first = request.batches.front();
-  batch_origin origin{pool, &first.data, first.node};
-  auto* custom = dynamic_cast<python_optimizer*>(request.optimizer);
-  auto inputs
-    = custom != nullptr ? custom->inputs() : std::vector<at::Tensor>{};
-  inputs.push_back(tensors.weights);
+  batch_origin origin{&first.data, first.node};
+  pool.steps().await(tensors.weights);
   step_record record;
-  pool.run("gradient", origin.affinity, inputs, [&](python_executor& executor) {
+  pool.run("gradient", origin.affinity, [&](python_executor& executor) {
     record = read_step(gradient_in(executor, tensors, request, origin));
   });
   tensors.missing = std::move(record.missing);
@@ -388,19 +391,12 @@ gradient_summary compute_in_executor(python_executor_pool& pool,
 void train_in_executor(python_executor_pool& pool,
                        const task_description& model, gradient_tensors& tensors,
                        const training_request& request) {
-  batch_origin origin{pool, request.data, request.node};
-  if (!tensors.may_stay_on_device) // `finish` compares the weights with these
-    pool.fetch(tensors.weights);
-  std::vector inputs{tensors.weights};
-  if (const auto& task = pool.description();
-      task.is_on_device && task.optimizers.contains("optimizer"))
-    for (const auto& part : request.optimizers())
-      std::ranges::copy(dynamic_cast<python_optimizer&>(*part.rule).inputs(),
-                        std::back_inserter(inputs));
+  batch_origin origin{request.data, request.node};
+  pool.steps().await(tensors.weights);
   // The node may not need a speculative result, so it has a kind of its own,
   // whose failure does not affect other jobs.
   pool.run(request.is_speculative ? "train ahead" : "train", origin.affinity,
-           inputs, [&](python_executor& executor) {
+           [&](python_executor& executor) {
              python_session session{executor, model, tensors, request, origin};
              request.work(session);
            });

@@ -6,7 +6,6 @@
 #include "runtime/bridge/shared_heap.hpp"
 
 #include "messages/base/errors.hpp"
-#include "models/tensor/range_copy.hpp"
 
 #include <ATen/ops/from_blob.h>
 #include <c10/core/CPUAllocator.h>
@@ -63,26 +62,6 @@ shared_vector shared_heap::empty(int64_t numel, at::ScalarType dtype) {
   return {std::move(tensor), offset_of(address).value()};
 }
 
-shared_vector shared_heap::copy_of(const at::Tensor& source,
-                                   at::ScalarType dtype) {
-  auto result = empty(source.numel(), dtype);
-  copy(result.tensor, source);
-  return result;
-}
-
-shared_vector shared_heap::input(const at::Tensor& vector,
-                                 at::ScalarType dtype) {
-  auto result = output(vector, dtype);
-  copy(result.tensor, vector);
-  return result;
-}
-
-shared_vector shared_heap::output(const at::Tensor& vector,
-                                  at::ScalarType dtype) {
-  auto found = vector.scalar_type() == dtype ? find(vector) : std::nullopt;
-  return found ? *std::move(found) : empty(vector.numel(), dtype);
-}
-
 std::optional<shared_vector> shared_heap::find(const at::Tensor& vector) const {
   if (!vector.is_cpu() || !vector.is_contiguous())
     return std::nullopt;
@@ -92,14 +71,8 @@ std::optional<shared_vector> shared_heap::find(const at::Tensor& vector) const {
   return shared_vector{vector, *offset};
 }
 
-void shared_heap::copy(const at::Tensor& target, const at::Tensor& source) {
-  if (source.numel() == 0 || target.is_same(source))
-    return;
-  if (source.numel() != target.numel())
-    throw error(fmt::format("cannot copy {} elements to a vector of {}",
-                            source.numel(), target.numel()));
-  std::atomic_ref{* copied_bytes_} += target.nbytes();
-  copy_range(source, 0, target, 0, source.numel());
+void shared_heap::count_copy(size_t bytes) {
+  std::atomic_ref{* copied_bytes_} += bytes;
 }
 
 void shared_heap::trim() {

@@ -2,6 +2,7 @@
 
 #include "models/tensor/allocation_route.hpp"
 #include "runtime/bridge/shared_file.hpp"
+#include "runtime/bridge/vector_heap.hpp"
 
 #include <ATen/core/Tensor.h>
 
@@ -14,50 +15,24 @@
 
 namespace caps {
 
-/// A vector in a `shared_heap`.
-struct shared_vector {
-  at::Tensor tensor{};
-  /// In the heap's file, in bytes.
-  int64_t offset = 0;
-};
-
-/// Allocates vectors in a memory file that all executors (Python subprocesses)
-/// of a task map, so that a request can name a vector by its offset instead of
-/// copying it. The other end is _executor/transport/heap.py.
+/// Allocates vectors in a memory file that all forked executors of a task map.
 ///
 /// The file grows by segments, and no vector spans two of them. Freed blocks
 /// are reused, because faulting pages in costs several times as much as copying
 /// them.
 ///
 /// Thread-safe. Create it with `make_shared`; its tensors keep it alive.
-class shared_heap : public std::enable_shared_from_this<shared_heap> {
+class shared_heap final : public vector_heap,
+                          public std::enable_shared_from_this<shared_heap> {
 public:
   shared_heap();
 
   int file() const noexcept { return file_.descriptor(); }
 
-  /// Returns a vector with undefined contents.
   /// @throws error if the memory cannot be mapped
-  shared_vector empty(int64_t numel, at::ScalarType dtype);
+  shared_vector empty(int64_t numel, at::ScalarType dtype) override;
 
-  /// Returns a new vector with the values of `source`.
-  shared_vector copy_of(const at::Tensor& source, at::ScalarType dtype);
-
-  /// Returns the place of `vector` if an executor can use it where it is.
-  std::optional<shared_vector> find(const at::Tensor& vector) const;
-
-  /// Returns a vector that an executor can read: `vector` itself if it is in
-  /// this heap and has this dtype, or else a copy.
-  shared_vector input(const at::Tensor& vector, at::ScalarType dtype);
-
-  /// Returns a vector that an executor can write: like `input`, but no values
-  /// are copied. Afterwards, `copy` the result to `vector`.
-  shared_vector output(const at::Tensor& vector, at::ScalarType dtype);
-
-  /// Copies between vectors of equal length and of any dtype and device. Does
-  /// nothing if both are the same tensor. The first 64 bits of the file count
-  /// the copied bytes, for tests and profiles.
-  void copy(const at::Tensor& target, const at::Tensor& source);
+  std::optional<shared_vector> find(const at::Tensor& vector) const override;
 
   /// Gives the pages of large free blocks back to the system.
   void trim();
@@ -69,6 +44,8 @@ public:
   allocation_route route(size_t bytes);
 
 private:
+  /// The first 64 bits of the file count these bytes, for tests and profiles.
+  void count_copy(size_t bytes) override;
   std::optional<int64_t> offset_of(std::byte* address) const;
   std::byte* take_block(size_t bytes);
 

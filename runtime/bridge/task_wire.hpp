@@ -12,14 +12,13 @@
 /// The requests to the executor of a task (a Python subprocess with the user's
 /// model, data and loss), and its replies; see wire_codec.hpp.
 ///
-/// A request refers to a vector by its byte offset in the `shared_heap`, and to
+/// A request refers to a vector by its byte offset in the `vector_heap`, and to
 /// a parameter by its index in `description::parameters`. P and B are the
 /// numbers of elements of all parameters and of all buffers.
 ///
 /// The executor changes only the vectors that are marked "written" (an output)
-/// or "updated" (an input and output). On the CPU, it keeps no vector after the
-/// request, so any other executor can repeat the request. On a GPU, the results
-/// other than buffers stay on the device until a `fetch`.
+/// or "updated" (an input and output). It keeps no vector after the request,
+/// so any other executor can repeat the request.
 namespace caps::task_wire {
 
 // -- startup ------------------------------------------------------------------
@@ -53,10 +52,26 @@ struct settings {
   uint64_t device_slot = 0;
 };
 
+/// The reply to `load`.
+struct loaded {
+  /// Of the model, such as "cuda:0". The counts below are 0 for the CPU.
+  std::string device{};
+  int64_t device_count = 0;
+  int64_t free_bytes = 0;
+  /// If set, the executor has not loaded the task, which should rather run
+  /// within the runtime's process, on this libpython.
+  std::string python_library{};
+  std::string python_program{};
+};
+
 /// The first request: builds the model and the datasets.
 struct load {
-  using reply = channel_wire::done;
+  using reply = loaded;
   task_wire::settings settings{};
+  /// The task may move into the runtime's process if its model is on one of
+  /// these types of devices, and its PyTorch has this libc10.
+  std::vector<std::string> runtime_devices{};
+  std::string runtime_library{};
 };
 
 struct parameter {
@@ -242,27 +257,11 @@ struct place {
   int64_t offset = 0;
 };
 
-struct vector_copy {
-  place source{};
-  place target{};
-};
-
-/// Precedes the requests of each job if the model is on a GPU.
-struct begin_job {
+/// Precedes the requests of a job that is repeated after a failed pass.
+struct skip_passes {
   using reply = channel_wire::done;
-  /// The offsets of the vectors that the executor keeps; it frees all others.
-  std::vector<int64_t> kept{};
-  /// The executor makes these copies wherever the source is.
-  std::vector<vector_copy> copies{};
-  /// The passes that count as zero, because each has ended an earlier attempt
-  /// at this job; see `channel_wire::failed_pass`.
-  std::vector<uint64_t> failed_passes{};
-};
-
-/// Writes the values of vectors to the heap if they are only on the GPU.
-struct fetch {
-  using reply = channel_wire::done;
-  std::vector<int64_t> offsets{};
+  /// These count as zero; see `channel_wire::failed_pass`.
+  std::vector<uint64_t> ids{};
 };
 
 /// A node's optimizer state, for one request or session.
@@ -408,6 +407,21 @@ struct step_report {
   double norm = 0;
   /// For each parameter, whether it has no gradient.
   std::vector<bool> missing{};
+  /// Whether the numbers above are placeholders; see `lane_work`.
+  bool is_pending = false;
+};
+
+/// Says that a request has only queued its work on a CUDA stream (a lane). Its
+/// vectors must stay alive and untouched until that work is done. By then, the
+/// i-th pending step of the request has written its norm, its loss and its
+/// metrics, in the order of their names, to row i of the request's `scores`.
+struct lane_work {
+  /// The length of such a row of float64, in pinned host memory.
+  static constexpr int64_t row_size = 64;
+
+  int64_t stream = 0;
+  /// How many steps the GPU can usefully run side by side.
+  int64_t lanes = 0;
 };
 
 struct computed_gradient {
@@ -416,6 +430,7 @@ struct computed_gradient {
   /// fetches with `store_model`.
   bool has_new_weights = false;
   std::optional<optimizer_output> optimizer_state{};
+  std::optional<lane_work> lane{};
 };
 
 struct gradient {
@@ -430,6 +445,8 @@ struct gradient {
   double clip_norm = 0;
   /// For a custom step, unless it is a dry run.
   std::optional<optimizer_input> optimizer_state{};
+  /// An address; see `lane_work`.
+  int64_t scores = 0;
 };
 
 /// Gives an executor a node's model for a `training_session`. The vectors stay
@@ -452,8 +469,10 @@ struct session_start {
 
 struct taken_steps {
   std::vector<step_report> reports{};
-  /// Set if the session has ended.
+  /// Set if the session has ended. One in a lane ends with each request, so
+  /// that other nodes can go on meanwhile; the next request starts a new one.
   std::optional<std::vector<optimizer_output>> optimizer_states{};
+  std::optional<lane_work> lane{};
 };
 
 /// Takes the first of `steps`, and as many of the others as begin within
@@ -466,6 +485,8 @@ struct train {
   double seconds = 0;
   /// Whether the last of the steps ends the session.
   bool is_last = false;
+  /// An address; see `lane_work`.
+  int64_t scores = 0;
 };
 
 struct function_values {

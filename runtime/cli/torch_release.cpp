@@ -23,7 +23,8 @@ namespace {
   // The wheel has its own LibTorch, without headers.
   std::ifstream header{folder / "../include/torch/headeronly/version.h"};
   std::string text;
-  if (!std::getline(header, text, '\0') || text.contains("\"" TORCH_VERSION "\""))
+  if (!std::getline(header, text, '\0')
+      || text.contains("\"" TORCH_VERSION "\""))
     return;
   std::fprintf(stderr,
                "error: this program was built for PyTorch " TORCH_VERSION

@@ -19,6 +19,7 @@ caps_sources(engine GROUP planning
   planning/network_plan.cpp
   planning/node_data.cpp
   planning/node_memory.cpp
+  planning/task_device.cpp
   planning/node_plan.cpp
   planning/objective_bias.cpp
   planning/optimizer_plan.cpp

@@ -31,7 +31,7 @@ exit_code run_guarded_main(F f) {
 /// about 0.1 s in LibTorch.
 [[noreturn]] inline void exit_immediately(int code) {
   std::fflush(nullptr);
-  std::_Exit(code);
+  std::quick_exit(code);
 }
 
 [[noreturn]] inline void exit_immediately(exit_code code) {

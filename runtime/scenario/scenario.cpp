@@ -223,9 +223,12 @@ void scenario::visit(scenario_visitor& visitor) {
         "the current policies");
       keys.choice("dtype", dtype, {"float32", "float64"},
                   "data type of parameters and gradients");
-      keys.text("device", device,
-                "compute device: cpu, cuda, cuda:N, auto (cuda "
-                "if available), or another LibTorch device");
+      keys.text(
+        "device", device,
+        "compute device: cpu, cuda, cuda:N, auto (cuda "
+        "if available), or another LibTorch device. For a Python task on a "
+        "GPU, it places the nodes' vectors: by default on that GPU, if they "
+        "fit");
     });
   visitor.table(
     "target",

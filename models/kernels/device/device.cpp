@@ -80,7 +80,9 @@ c10::Device take_device(c10::Device device) {
   settings.setBenchmarkCuDNN(false);
   settings.setDeterministicCuDNN(true);
   // With `warn_only`, fused attention would keep its nondeterministic kernel.
-  settings.setDeterministicAlgorithms(true, /*warn_only=*/false);
+  // A Python task in this process has made its own choice.
+  if (!settings.deterministicAlgorithms())
+    settings.setDeterministicAlgorithms(true, /*warn_only=*/false);
   settings.setDeterministicFillUninitializedMemory(false);
   if (device.is_cuda())
     taken_gpu = device.index();

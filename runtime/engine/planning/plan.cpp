@@ -21,6 +21,7 @@
 #include "runtime/engine/planning/result_plan.hpp"
 #include "runtime/engine/planning/run_length.hpp"
 #include "runtime/engine/planning/target_plan.hpp"
+#include "runtime/engine/planning/task_device.hpp"
 #include "runtime/engine/planning/training_plan.hpp"
 #include "runtime/os/cpu_kernels.hpp"
 #include "runtime/os/setup_phase.hpp"
@@ -124,6 +125,7 @@ run_plan make_plan(loaded_scenario loaded, setup_phase* setup) {
                 std::move(facts),
                 std::move(scored),
                 std::move(metrics)};
+  follow_task_device(plan, locations);
   plan.findings = check_plan(plan, locations);
   return shortened_for_extrapolation(std::move(plan), locations);
 }

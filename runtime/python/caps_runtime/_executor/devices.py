@@ -18,6 +18,19 @@ import torch
 #: A number, or a tensor with one element that has yet to be read.
 Scalar = float | torch.Tensor
 
+#: How PyTorch and the CUDA libraries say that an allocation has failed. cuBLAS may fail to create
+#: its handle, and cuDNN to find a kernel whose workspace fits.
+_OUT_OF_MEMORY = (
+    "out of memory",
+    "ALLOC_FAILED",
+    "ALLOCATION_FAILED",
+    "CUBLAS_STATUS_NOT_INITIALIZED",
+    "CUDNN_STATUS_NOT_INITIALIZED",
+    "unable to find an engine",
+)
+#: CUDA copies up to this many bytes from ordinary host memory without waiting for the stream.
+_INLINE_BYTES = 64 << 10
+
 #: Each backend is prepared only once, so that we do not override the task's own ``set_device``.
 _prepared: set[Any] = set()
 _slot = 0
@@ -79,10 +92,15 @@ def peak_bytes(device: torch.device) -> int:
     return read(device) if read else 0
 
 
-def release_cached_memory(device: torch.device) -> None:
-    """Hands the memory of freed tensors to other executors, and to libraries such as cuBLAS."""
-    if hasattr(backend := _backend(device.type), "empty_cache"):
-        backend.empty_cache()
+def count_and_free_bytes(device: torch.device) -> tuple[int, int]:
+    """Returns how many such devices there are, and the free memory of this one; 0 if unknown."""
+    backend = _backend(device.type) if device.type != "cpu" else None
+    count = backend.device_count() if hasattr(backend, "device_count") else 0
+    return count, backend.mem_get_info(device)[0] if hasattr(backend, "mem_get_info") else 0
+
+
+def is_out_of_memory(error: BaseException) -> bool:
+    return isinstance(error, RuntimeError) and any(text in str(error) for text in _OUT_OF_MEMORY)
 
 
 def wait_for(device: torch.device) -> None:
@@ -110,6 +128,11 @@ def read_scalars(scalars: Iterable[Scalar]) -> list[float]:
 
 def to_device(batch: Any, device: torch.device) -> Any:
     """Moves the tensors in a batch, keeping the types of its containers."""
+    if type(batch) is torch.Tensor and batch.is_cpu and device.type == "cuda":
+        is_large = batch.layout == torch.strided and batch.nbytes > _INLINE_BYTES
+        staged = torch.empty_like(batch, pin_memory=True).copy_(batch) if is_large else batch
+        # The task may reuse pinned memory of its own for the next batch.
+        return staged.to(device, non_blocking=is_large or not batch.is_pinned())
     if callable(getattr(batch, "to", None)):
         return batch.to(device)
     if isinstance(batch, (list, tuple)):

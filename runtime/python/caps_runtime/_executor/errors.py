@@ -13,10 +13,6 @@ class CorruptModelError(TaskError):
     """A value that all nodes share has changed, so the executor must be replaced."""
 
 
-class DeviceFullError(TaskError):
-    """The device has run out of memory, but the next job will begin with more."""
-
-
 class FailedPassError(BaseException):
     """A pass of a private run has made the device unusable, so only a new executor can go on.
 

@@ -125,6 +125,9 @@ class Split:
             type(part) is TensorDataset and all(map(_is_plain_tensor, part.tensors))
             for part in self.parts
         )
+        self._device: torch.device | None = None
+        #: The tensors of the parts that have been used there, by the id of the part.
+        self._uploaded: dict[int, list[torch.Tensor]] = {}
         if self.size == 0 and not (per_node and name == "train"):
             raise TaskError(f"Task.{name} has no samples")
 
@@ -173,7 +176,25 @@ class Split:
                 return None
             indices = [index - start for index in indices]
         rows = torch.frombuffer(array.array("q", indices), dtype=torch.int64)
-        return [tensor.index_select(0, rows) for tensor in dataset.tensors]
+        if self._device is None:
+            return [tensor.index_select(0, rows) for tensor in dataset.tensors]
+        if id(dataset) not in self._uploaded:
+            # Labels stay on the host, where the default loss counts them.
+            self._uploaded[id(dataset)] = [
+                tensor.to(self._device) if tensor.dim() > 1 else tensor
+                for tensor in dataset.tensors
+            ]
+        moved = rows.to(self._device, non_blocking=True)
+        return [
+            tensor.index_select(0, rows if tensor.is_cpu else moved)
+            for tensor in self._uploaded[id(dataset)]
+        ]
+
+    def keep_on(self, device: torch.device, max_bytes: int) -> None:
+        """Lets `gather` build its batches on a device, if the samples are tensors that fit."""
+        if self._has_plain_tensors:
+            size = sum(tensor.nbytes for part in self.parts for tensor in part.tensors)
+            self._device = device if size <= max_bytes else None
 
     def digest(self, seed: Callable[[int], None]) -> tuple[int | None, list[str]]:
         """Hashes the data (see runtime/docs/reference/tasks.md); returns the hash and warnings.

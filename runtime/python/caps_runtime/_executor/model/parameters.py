@@ -148,6 +148,22 @@ class CopiedParameter(SharedParameter):
         self._address = data.data_ptr()
 
 
+class FlatParameter(SharedParameter):
+    """A parameter that shows `value`, in any vector, only while an optimizer updates it."""
+
+    def __init__(self, slot: Slot, usual: SharedParameter) -> None:
+        super().__init__(slot, usual.shown)
+        self._usual = usual
+
+    def begin_update(self, gradient: torch.Tensor | None) -> None:
+        self.tensor.data = self.value
+        self.tensor.grad = gradient
+
+    def end_update(self) -> None:
+        self.tensor.grad = None
+        self.tensor.data = self._usual.shown
+
+
 def share(slot: Slot, weights: torch.Tensor, is_aliased: bool) -> SharedParameter:
     """Moves a parameter's values to `weights`, which has its shape."""
     parameter = slot.value

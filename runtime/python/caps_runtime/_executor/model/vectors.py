@@ -12,17 +12,16 @@ from collections.abc import Iterable, Sequence
 
 import torch
 
-from ..transport.device_memory import DeviceMemory
 from ..transport.heap import (
     Heap,
     ReadOnlyInput,
     Splitter,
+    VectorHeap,
     addresses_of,
     cached_by_address,
     copy_all,
 )
 from ..transport.task_wire import ModelVectors, Place
-from ..transport.tensors import bits_of
 from .buffers import Buffers
 from .inventory import Inventory
 from .kept_views import KeptViews, WeightViews, detach_views
@@ -43,13 +42,15 @@ class SharedVectors:
     """
 
     def __init__(
-        self, heap: Heap, inventory: Inventory, dtype: torch.dtype, device: torch.device = _CPU
+        self,
+        heap: VectorHeap,
+        inventory: Inventory,
+        dtype: torch.dtype,
+        device: torch.device = _CPU,
     ) -> None:
         slots = inventory.parameters
         self._heap, self.dtype, self._numel = heap, dtype, total_numel(slots)
         self._splitter = Splitter([slot.shape for slot in slots])
-        self._input_weights = ReadOnlyInput(heap, dtype, self._numel)
-        self._input_gradient = ReadOnlyInput(heap, dtype, self._numel)
         self.weights = torch.empty(self._numel, dtype=dtype, device=device)
         self._split_weights = functools.partial(WeightViews, splitter=self._splitter)
         self._cached_weights = cached_by_address(self._split_weights, len(slots))
@@ -66,7 +67,8 @@ class SharedVectors:
             if isinstance(parameter, CopiedParameter)
         ]
         self.buffers = Buffers(inventory.state, inventory.attributes, dtype, device)
-        self._buffer_vector = torch.empty(self.buffers.numel, dtype=dtype, device="cpu")
+        self._host_buffers = torch.empty(self.buffers.numel, dtype=dtype, device="cpu")
+        self._buffer_vector = self._host_buffers
         self.buffers.store(self._buffer_vector)
 
     def place(self, offset: int) -> Place:
@@ -83,13 +85,13 @@ class SharedVectors:
         The user's code may still write to them, but that changes only a private copy.
         """
         self._open(model.weights, is_written=False)
-        self._buffer_vector = self._buffers_of(model)
+        self._open_buffers(model)
         self.load()
 
     def edit(self, model: ModelVectors) -> None:
         """Loads a model whose weights are updated in place."""
         self._open(model.weights, is_written=True)
-        self._buffer_vector = self._buffers_of(model)
+        self._open_buffers(model)
         self.load()
 
     def edit_weights(self, offset: int) -> None:
@@ -185,7 +187,19 @@ class SharedVectors:
 
     def store_gradients(self, gradients: Gradients, place: Place) -> None:
         """Writes a vector [P], with zeros for a missing gradient."""
-        self._flatten(gradients, self._heap.at(place))
+        self.flatten(gradients, self._heap.at(place))
+
+    def flatten(self, gradients: Gradients, vector: torch.Tensor) -> None:
+        """Like `store_gradients`, for a vector on the model's device."""
+        split = self._splitter.cached if vector.dtype == self.dtype else self._splitter.split
+        targets, sources = [], []
+        for name, view in zip(self.names, split(vector)):
+            if (gradient := gradients.get(name)) is None:
+                view.zero_()
+            else:
+                targets.append(view)
+                sources.append(gradient)
+        copy_all(targets, sources)
 
     def load_gradients(self, offset: int, names: Sequence[str]) -> dict[str, torch.Tensor]:
         """Returns parts of a vector [P]. The caller may modify them until `release_gradients`."""
@@ -216,6 +230,21 @@ class SharedVectors:
         )
         self._select(self._cached_weights(self.weights))
 
+    def _open_buffers(self, model: ModelVectors) -> None:
+        self._buffer_vector = self._buffers_of(model)
+
+    @functools.cached_property
+    def _input_weights(self) -> ReadOnlyInput:
+        return self._read_only_input()
+
+    @functools.cached_property
+    def _input_gradient(self) -> ReadOnlyInput:
+        return self._read_only_input()
+
+    def _read_only_input(self) -> ReadOnlyInput:
+        assert isinstance(self._heap, Heap)
+        return ReadOnlyInput(self._heap, self.dtype, self._numel)
+
     def _open_gradient(self, offset: int) -> torch.Tensor:
         return self._input_gradient.open(offset)
 
@@ -240,17 +269,6 @@ class SharedVectors:
         for parameter, new in assigned.items():
             parameter.shown.copy_(new)
 
-    def _flatten(self, gradients: Gradients, vector: torch.Tensor) -> None:
-        split = self._splitter.cached if vector.dtype == self.dtype else self._splitter.split
-        targets, sources = [], []
-        for name, view in zip(self.names, split(vector)):
-            if (gradient := gradients.get(name)) is None:
-                view.zero_()
-            else:
-                targets.append(view)
-                sources.append(gradient)
-        copy_all(targets, sources)
-
     def _select(self, weights: WeightViews) -> None:
         for parameter, view in zip(self.parameters.values(), weights.views):
             parameter.point_at(view)
@@ -260,77 +278,3 @@ class SharedVectors:
 
     def _buffers_of(self, model: ModelVectors) -> torch.Tensor:
         return self._heap.vector(self.dtype, self.buffers.numel, model.buffers)
-
-
-class DeviceVectors(SharedVectors):
-    """`SharedVectors` for a model on an accelerator.
-
-    The parameters always point at the same flat vector on the device. A request copies a node's
-    weights there from `DeviceMemory`, and back, so they usually do not leave the device.
-    """
-
-    def __init__(
-        self, heap: Heap, inventory: Inventory, dtype: torch.dtype, memory: DeviceMemory
-    ) -> None:
-        super().__init__(heap, inventory, dtype, memory.device)
-        self._memory = memory
-        #: The node's weights as they were loaded or last stored, and their place if it is written.
-        self._original = self.weights
-        self._target: Place | None = None
-        #: Saves comparing the weights with those, which waits for the device.
-        self._has_stepped = False
-
-    def input(self, place: Place) -> torch.Tensor:
-        return self._memory.get(place)
-
-    def isolate(self, values: torch.Tensor | None = None) -> None:
-        self._target = None
-        if values is not None:
-            self.weights.copy_(values)
-        self._select(self._selected)
-        self.buffers.attributes.reset()
-        self.clear_gradients()
-
-    def store_weights(self, names: Sequence[str]) -> None:
-        super().store_weights(names)
-        if self._target is not None and (self._has_stepped or self.has_new_weights()):
-            self._original, self._has_stepped = self.weights.clone(), False
-            self._memory.put(self._target, self._original)
-
-    def hand_over(self, gradients: Gradients, offset: int) -> None:
-        assert self._target is not None
-        super().hand_over(gradients, offset)
-        self._memory.fetch(offset)
-        self._memory.fetch(self._target.offset)
-
-    def take_back(self) -> None:
-        assert self._target is not None
-        self._memory.forget(self._target.offset)
-        self._open(self._target.offset, is_written=True)
-        super().take_back()
-
-    def has_new_weights(self) -> bool:
-        return not torch.equal(bits_of(self.weights), bits_of(self._original))
-
-    def release_gradients(self) -> None:
-        """They are a copy, so there are no writes to look for."""
-
-    def store_gradients(self, gradients: Gradients, place: Place) -> None:
-        vector = self.weights.new_empty(place.numel, dtype=place.dtype)
-        self._flatten(gradients, vector)
-        self._memory.put(place, vector)
-
-    def end_update(self, gradients: Gradients, may_assign: bool) -> None:
-        super().end_update(gradients, may_assign)
-        self._has_stepped = True
-
-    def _open(self, offset: int, is_written: bool) -> None:
-        self._has_stepped = False
-        self._original = self.weights  # frees the previous node's weights first
-        self._original = self._memory.get(self.place(offset))
-        self._target = self.place(offset) if is_written else None
-        self.weights.copy_(self._original)
-        self._select(self._selected)
-
-    def _open_gradient(self, offset: int) -> torch.Tensor:
-        return self._memory.take(self.place(offset))

@@ -26,6 +26,17 @@ from .schedulers import plain_value, required_arguments, tabulate
 
 #: The fields of `Task` that create optimizers.
 OPTIMIZER_FIELDS = ("optimizer", "outer_optimizer")
+_ELEMENTWISE = (
+    "Adadelta",
+    "Adagrad",
+    "Adam",
+    "AdamW",
+    "Adamax",
+    "NAdam",
+    "RAdam",
+    "RMSprop",
+    "SGD",
+)
 
 
 class OptimizerSet:
@@ -147,6 +158,10 @@ class TaskOptimizer:
             self._unused = self.create()
         self._check(self._unused)
         self.is_stock = self._unused.is_stock()
+        #: Whether its results do not depend on where in memory the parameters are.
+        self.is_elementwise = self.is_stock and all(
+            type(member).__name__ in _ELEMENTWISE for member in self._unused.nested
+        )
         #: The index of the parameter group whose learning rate protocols and logs see.
         self.reference_group = self._reference(self._unused)[0]
 

@@ -20,8 +20,7 @@ from .. import linux
 from ..errors import CorruptModelError, TaskError
 from ..model.slots import Fingerprints, Slot
 from ..model.vectors import Gradients, SharedVectors
-from ..transport.device_memory import DeviceMemory
-from ..transport.heap import Heap
+from ..transport.heap import VectorHeap
 from ..transport.task_wire import OptimizerInput, OptimizerOutput, Place, StepRates
 from ..transport.tensors import Tensors, aligned
 from ..user_code.reproducibility import derive_seed
@@ -266,7 +265,7 @@ class OptimizerPool:
     """
 
     def __init__(
-        self, heap: Heap, device: DeviceMemory | None, make: Callable[[str], SharedOptimizer]
+        self, heap: VectorHeap, device: torch.device, make: Callable[[str], SharedOptimizer]
     ) -> None:
         """`make` creates an instance for one of `OPTIMIZER_FIELDS`."""
         self._memory, self._make = functools.partial(StateMemory, heap, device), make

@@ -1,4 +1,4 @@
-"""Gives an optimizer the flat vectors of a node's state, in shared memory or on the device."""
+"""Gives an optimizer the flat vectors of a node's state, on the devices where it expects them."""
 
 from __future__ import annotations
 
@@ -7,36 +7,37 @@ from typing import Any
 
 import torch
 
-from ..transport.device_memory import DeviceMemory
-from ..transport.heap import Heap, addresses_of, copy_all, views_like
+from ..transport.heap import VectorHeap, addresses_of, copy_all, views_like
 from ..transport.task_wire import Place
 from ..transport.tensors import Tensors
 from .optimizer_state import TensorLists, is_on_host
 
 
 class StateMemory:
-    """The vectors of one optimizer state during a request, by kind, such as "exp_avg.F32"."""
+    """The vectors of one optimizer state during a request, by kind, such as "exp_avg.F32".
 
-    def __init__(
-        self, heap: Heap, device: DeviceMemory | None, places: Mapping[str, Place]
-    ) -> None:
+    Each is the runtime's own vector, or a copy of it if that is on another device.
+    """
+
+    def __init__(self, heap: VectorHeap, device: torch.device, places: Mapping[str, Place]) -> None:
+        """`device` is the model's."""
         self._heap, self._device, self.places = heap, device, places
         self.vectors: Tensors = {}
 
     def open(self, structure: Any) -> Tensors:
         """Returns `vectors`, which the optimizer may update until `close` or `store`."""
         for kind, place in self.places.items():
-            if self._device is None or is_on_host(kind, structure):
-                self.vectors[kind] = self._heap.at(place)
-            else:
-                self.vectors[kind] = self._device.take(place)
+            vector = self._heap.at(place)
+            if self._device.type != "cpu":
+                vector = vector.to("cpu" if is_on_host(kind, structure) else self._device)
+            self.vectors[kind] = vector
         return self.vectors
 
     def close(self) -> None:
         """Makes the changes of `vectors` take effect."""
-        for kind, vector in self.vectors.items():
-            if self._device is not None and not vector.is_cpu:
-                self._device.put(self.places[kind], vector)
+        for kind, vector in self.vectors.items() if self._device.type != "cpu" else ():
+            if (own := self._heap.at(self.places[kind])).device != vector.device:
+                own.copy_(vector, non_blocking=vector.is_cpu)
 
     @torch.no_grad()
     def store(self, tensors: TensorLists) -> None:
@@ -58,10 +59,8 @@ class StateMemory:
         self.close()
 
     def _room_for(self, kind: str, first: torch.Tensor) -> torch.Tensor:
-        place, opened = self.places[kind], self.vectors.get(kind)
-        if self._device is None:
-            return self._heap.at(place)
-        if first.is_cpu:
-            self._device.forget(place.offset)
-            return self._heap.at(place)
-        return first.new_empty(place.numel) if opened is None or opened.is_cpu else opened
+        own = self._heap.at(self.places[kind])
+        for vector in own, self.vectors.get(kind):
+            if vector is not None and vector.device == first.device:
+                return vector
+        return first.new_empty(len(own))

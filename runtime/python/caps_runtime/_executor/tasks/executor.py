@@ -1,8 +1,8 @@
 """The executor of a task, which computes gradients, steps and evaluations for any node.
 
-An executor is a Python process with one copy of the user's model. Each request brings a node's
-weights, buffers and optimizer state in shared memory, so any executor can serve it. With a model on
-a GPU, these vectors may stay on the device instead; see transport/device_memory.py.
+An executor has one copy of the user's model. Each request brings a node's weights, buffers and
+optimizer state, so any executor can serve it. They are in shared memory for a forked executor, and
+on the GPU for one within the runtime's process; see process/embedded.py.
 
 Two independent settings are about privacy. The privacy level ("none", "sample" or "client") selects
 differential privacy. ``data.node_sizes`` makes the datasets private: only a node's own host has its
@@ -15,7 +15,7 @@ import contextlib
 import copy
 import dataclasses
 import functools
-import math
+import sys
 import time
 from collections.abc import Callable, Sequence
 from types import ModuleType
@@ -40,35 +40,43 @@ from ..data.loader import Loader
 from ..data.overlap import OverlapCheck
 from ..data.prefetch import Request
 from ..data.streams import StreamSplit
-from ..devices import to_device
-from ..errors import DeviceFullError, ProtocolError, TaskError, format_error
+from ..devices import count_and_free_bytes, is_out_of_memory, to_device
+from ..errors import ProtocolError, TaskError, format_error
 from ..evaluation.evaluation_dry_run import EvaluationDryRun
 from ..evaluation.whole_set import WholeSetMetrics
 from ..model import checkpoint
+from ..model.device_vectors import DeviceVectors
 from ..model.guards import PrivacyGuard, SharingGuard
 from ..model.inventory import take_inventory
 from ..model.objective import Objective, Scores, foreign_parameters
 from ..model.parts import describe_parts
 from ..model.roles import ParameterUses, autograd_nodes, parameter_roles
-from ..model.vectors import DeviceVectors, SharedVectors
+from ..model.vectors import SharedVectors
 from ..optimization.optimizer_dry_run import OptimizerDryRun
 from ..optimization.optimizers import OPTIMIZER_FIELDS, TaskOptimizer
 from ..optimization.shared_optimizers import OptimizerPool, SharedOptimizer
 from ..transport import task_wire as wire
 from ..transport.channel import Channel, RequestHandler
 from ..transport.channel_wire import Done
-from ..transport.device_memory import DeviceMemory, is_out_of_memory
-from ..transport.heap import Heap
+from ..transport.heap import DeviceHeap, Heap, VectorHeap
 from ..user_code.determinism import use_deterministic_kernels
+from ..user_code.embedding import process_settings, python_library_for
 from ..user_code.generators import Generators
 from ..user_code.loading import load_task
 from ..user_code.reproducibility import derive_seed, digest, seed_generators
 from . import loss_scaling
 from .device_reports import DeviceReports
 from .functions import FunctionCall
+from .lanes.pool import LanePool
+from .lanes.steps import gradient_in_lane, train_in_lane
 from .per_sample import PerSampleClipper, is_prepared_by_opacus, unwrap_opacus
 from .private_failures import PrivateClientTrainer, PrivatePasses
 from .training import Session, StepResult, Trainer
+
+_FULL_DEVICE_ADVICE = (
+    "\nThe GPU is out of memory. Use smaller batches with training.accumulation_steps, or set "
+    'model.device = "cpu" to keep the nodes\' vectors on the host'
+)
 
 
 class Executor(RequestHandler):
@@ -80,9 +88,12 @@ class Executor(RequestHandler):
 
     records: ClassVar[ModuleType] = wire
 
-    def __init__(self, memory_fd: int, channel: Channel | None = None) -> None:
-        self._heap, self._channel = Heap(memory_fd), channel
-        self._device_memory: DeviceMemory | None = None
+    def __init__(self, memory_fd: int | None, channel: Channel | None = None) -> None:
+        """`memory_fd` is the shared memory; None within the runtime's process."""
+        self._memory_fd, self._channel = memory_fd, channel
+        self._lanes: LanePool | None = None
+        #: Why there are no lanes for a model on a GPU.
+        self._obstacle = ""
         self._reports: DeviceReports | None = None
         self._session: Session | None = None
         self._optimizers: dict[str, TaskOptimizer] = {}
@@ -108,20 +119,34 @@ class Executor(RequestHandler):
         except (TaskError, ProtocolError):
             raise
         except Exception as error:
-            if is_out_of_memory(error) and self._device_memory and self._device_memory.make_room():
-                raise DeviceFullError(format_error(error)) from None
+            if is_out_of_memory(error):
+                raise TaskError(format_error(error) + _FULL_DEVICE_ADVICE) from None
             if advice := self._single_sample_advice(is_evaluation):
                 raise TaskError(format_error(error) + advice) from None
             raise
         finally:
             if self._reports is not None:
-                self._reports.after_request(method, is_evaluation)
+                obstacle = self._lanes.obstacle if self._lanes else self._obstacle
+                self._reports.after_request(method, is_evaluation, obstacle)
 
-    def load(self, request: wire.Load) -> None:
-        """Builds the model and the datasets."""
+    def load(self, request: wire.Load) -> wire.Loaded:
+        """Builds the model and the datasets, unless the task moves to the runtime's process."""
         settings = self._settings = request.settings
         seed_generators(settings.seed)
+        earlier = process_settings()
         task = self._load_task()
+        # A private run must survive a pass that makes the GPU unusable.
+        if self._privacy_level() != "none":
+            self._obstacle = "the run is private"
+        elif process_settings() != earlier:
+            self._obstacle = (
+                "the task sets the directory, CUDA_VISIBLE_DEVICES, the default dtype or a signal "
+                "handler, and so needs a process of its own"
+            )
+        elif library := python_library_for(task, request):
+            return wire.Loaded(python_library=library, python_program=sys.executable)
+        elif request.runtime_library:
+            self._obstacle = "the program is built for another PyTorch, or Python has no libpython"
         self._objective = Objective(task, settings.autocast)
         self._splits, warnings = open_splits(task, settings, self._objective.device)
         self._shard_warnings = warnings["train"]
@@ -137,6 +162,15 @@ class Executor(RequestHandler):
             loss_scaling.allow_repeated_backward()
         if device.type != "cpu" and self._channel is not None:
             self._reports = DeviceReports(device, self._channel)
+        self._heap: VectorHeap = (
+            DeviceHeap(device) if self._memory_fd is None else Heap(self._memory_fd)
+        )
+        count, free_bytes = count_and_free_bytes(device)
+        # Prefetching processes cannot use the device.
+        for split in self._splits.values() if self._memory_fd is None and not task.prefetch else ():
+            if isinstance(split, Split):
+                split.keep_on(device, free_bytes // 8)
+        return wire.Loaded(str(device), count, free_bytes)
 
     def describe(self, _: wire.Describe) -> wire.Description:
         """Checks the task with dry runs, and returns what the runtime needs to plan the run."""
@@ -151,7 +185,7 @@ class Executor(RequestHandler):
         # Now that each node's values are known, they can be laid out in flat vectors.
         self._vectors = self._make_vectors()
         self._optimizer_pool = OptimizerPool(
-            self._heap, self._device_memory, self._make_shared_optimizer
+            self._heap, self._objective.device, self._make_shared_optimizer
         )
         self._reset_guard()
         parts = (
@@ -179,18 +213,20 @@ class Executor(RequestHandler):
         elif not self._inventory.state:  # with state, the runtime refuses the run
             self._guard.check()  # the dry runs may have read training samples too
         result = self._description(optimizers)
+        if self._heap.device.type == "cuda":
+            assert isinstance(self._vectors, DeviceVectors) and self._reports is not None
+            self._lanes = LanePool(
+                self._trainer,
+                self._vectors,
+                self._generators,
+                self._settings.nodes,
+                self._reports.reported,
+            )
         linux.release_freed_memory()  # the dry runs have needed several copies of the model
         return result
 
-    def begin_job(self, request: wire.BeginJob) -> None:
-        assert self._device_memory is not None
-        self._device_memory.begin_job(request)
-        self._passes.skipped = request.failed_passes
-
-    def fetch(self, request: wire.Fetch) -> None:
-        assert self._device_memory is not None
-        for offset in request.offsets:
-            self._device_memory.fetch(offset)
+    def skip_passes(self, request: wire.SkipPasses) -> None:
+        self._passes.skipped = request.ids
 
     def store_model(self, request: wire.StoreModel) -> None:
         """Copies the model, as the previous request has left it, to the runtime's vectors."""
@@ -211,6 +247,9 @@ class Executor(RequestHandler):
     def gradient(self, request: wire.Gradient) -> wire.ComputedGradient:
         """Computes a step's gradient, or for DP-SGD, the sum of clipped per-sample gradients."""
         vectors, step = self._vectors, request.step
+        if self._lanes and self._lanes.accepts(step) and request.result.dtype == vectors.dtype:
+            assert isinstance(vectors, DeviceVectors)
+            return gradient_in_lane(self._lanes, vectors, request)
         vectors.read(request.model)
         if request.clip_norm and self._clipper is not None:
             total = self._clipped_sum(self._clipper, step.batches[0], request.clip_norm)
@@ -236,6 +275,16 @@ class Executor(RequestHandler):
         """
         deadline = time.monotonic() + request.seconds
         if request.start is not None:
+            states = request.start.optimizer_states
+            if (
+                self._lanes
+                and self._lanes.accepts(request.steps[0])
+                and self._steps_in_place(states)
+            ):
+                assert isinstance(self._vectors, DeviceVectors)
+                return train_in_lane(
+                    self._lanes, self._vectors, self._trainer, self._optimizer_pool, request
+                )
             self._session = self._start_session(request.start)
         assert self._session is not None
         reports = []
@@ -260,6 +309,13 @@ class Executor(RequestHandler):
     def optimizer_step(self, request: wire.OptimizerStep) -> wire.OptimizerOutput:
         """Applies the task's optimizer to a gradient that the protocol provides."""
         vectors = self._vectors
+        if isinstance(vectors, DeviceVectors) and self._steps_in_place([request.optimizer_state]):
+            (optimizer,) = self._optimizer_pool.load_state(request.optimizer_state)
+            if optimizer.runs_user_code():
+                vectors.hide_earlier_steps()
+            with vectors.in_place(self._heap.at(vectors.place(request.weights))):
+                self._step_optimizer(optimizer, request)
+            return self._optimizer_pool.return_state()[0]
         # Only this optimizer's parameters take part, so load and store no others.
         vectors.edit_weights(request.weights)
         (optimizer,) = self._optimizer_pool.load_state(request.optimizer_state)
@@ -267,8 +323,7 @@ class Executor(RequestHandler):
             vectors.hide_earlier_steps()
         for name in optimizer.names:
             vectors.parameters[name].load()
-        stepped = [name for name, skip in zip(optimizer.names, request.skipped) if not skip]
-        optimizer.step({**vectors.load_gradients(request.gradient, stepped)}, request.rates)
+        self._step_optimizer(optimizer, request)
         if not optimizer.is_stock:
             self._guard.check()
         vectors.store_weights(optimizer.names)
@@ -276,6 +331,8 @@ class Executor(RequestHandler):
         return self._optimizer_pool.return_state()[0]
 
     def store_optimizer_state(self, request: wire.StoreOptimizerState) -> None:
+        if self._lanes:  # the state may have been created there
+            self._lanes.join()
         self._optimizer_pool.store(request.vectors)
 
     def read_optimizer_state(self, request: wire.ReadOptimizerState) -> None:
@@ -365,6 +422,21 @@ class Executor(RequestHandler):
             self._reset_guard()
         self._vectors.store()
 
+    def _steps_in_place(self, states: Sequence[wire.OptimizerInput]) -> bool:
+        """Whether these optimizers can update the runtime's vectors without loading the model."""
+        return (
+            isinstance(self._vectors, DeviceVectors)
+            and self._vectors.can_step_in_place
+            and all(
+                state.parameters is None and self._optimizers[state.field].is_elementwise
+                for state in states
+            )
+        )
+
+    def _step_optimizer(self, optimizer: SharedOptimizer, request: wire.OptimizerStep) -> None:
+        stepped = [name for name, skip in zip(optimizer.names, request.skipped) if not skip]
+        optimizer.step({**self._vectors.load_gradients(request.gradient, stepped)}, request.rates)
+
     def _start_session(self, start: wire.SessionStart) -> Session:
         self._vectors.edit(start.model)
         optimizers = self._optimizer_pool.load_state(*start.optimizer_states)
@@ -419,10 +491,7 @@ class Executor(RequestHandler):
         dtype = getattr(torch, "float64" if is_double else self._settings.dtype)
         if device.type == "cpu":
             return SharedVectors(self._heap, inventory, dtype)
-        # With privacy, a failed pass counts as zero, so it must not fail for other nodes' vectors.
-        limit = math.inf if self._privacy_level() == "none" else 0
-        self._device_memory = DeviceMemory(self._heap, device, limit)
-        return DeviceVectors(self._heap, inventory, dtype, self._device_memory)
+        return DeviceVectors(self._heap, inventory, dtype, device)
 
     def _make_shared_optimizer(self, field: str) -> SharedOptimizer:
         untrained = self._inventory.state + self._inventory.constants

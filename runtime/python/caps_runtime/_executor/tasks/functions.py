@@ -16,6 +16,7 @@ from typing import Any
 import torch
 
 from ...local_model import LocalModel, LocalOptimizer
+from ..devices import Scalar
 from ..errors import ProtocolError, TaskError
 from ..model.objective import Scores, checked_metrics, describe_value
 from ..protocols.declarations import load_protocol
@@ -42,7 +43,7 @@ class FunctionCall:
         self._step = dataclasses.replace(request.step, measures_norm=True)
         self._trainer = session.trainer
         #: The norm of the gradient in the last optimizer step; None before the first.
-        self._norm: float | None = None
+        self._norm: Scalar | None = None
 
     def run(self, generators: Generators) -> FunctionValues:
         """Returns the reply, except for its optimizer states. `generators` are the task's."""
@@ -125,7 +126,7 @@ class FunctionCall:
         if returned is not None and not isinstance(returned, Mapping):
             raise TaskError(f"{name} returned {describe_value(returned)}, expected a dict or None")
         values = {key: as_tensor(key, value) for key, value in (returned or {}).items()}
-        result = StepResult(norm=self._norm or 0)
+        result = StepResult(norm=0 if self._norm is None else self._norm)
         if "loss" in values:
             if values["loss"].dim() > 0:
                 raise TaskError(

@@ -7,13 +7,14 @@ parameters, and ``commit`` makes an in-place change of a parameter's ``value`` t
 
 from __future__ import annotations
 
+import itertools
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
 import torch
 
-from ..devices import read_scalars
+from ..devices import Scalar, read_scalars
 from ..errors import TaskError
 from ..model.objective import Objective, Scores
 from ..model.vectors import Gradients, SharedVectors
@@ -37,7 +38,7 @@ class StepResult:
     scores: list[tuple[Scores, float]] = field(default_factory=list)
     gradients: Gradients = field(default_factory=dict)
     #: The norm of the shared parameters' gradient after clipping, if it is measured.
-    norm: float = 0
+    norm: Scalar = 0
 
     def clip(self, step: TrainingStep) -> None:
         """Clips the gradients in place as ``clip_grad_norm_`` does, and sets `norm`.
@@ -54,7 +55,14 @@ class StepResult:
         }
         if not trained:
             return
-        norms = self._read_norms(list(trained.values()))
+        tensors = list(trained.values())
+        if all([tensor.is_cpu for tensor in tensors]):
+            norms = [norm.item() for norm in torch._foreach_norm(tensors)]
+        elif len({tensor.device for tensor in tensors}) > 1:
+            norms = read_scalars(map(torch.linalg.vector_norm, tensors))
+        else:
+            self._clip_on_device(tensors, [i not in personal for i in trained], step.max_grad_norm)
+            return
         squares = {index: norm * norm for index, norm in zip(trained, norms)}
         scale = step.max_grad_norm / (sum(squares.values()) ** 0.5 + 1e-6)
         if step.max_grad_norm and scale < 1:
@@ -64,18 +72,32 @@ class StepResult:
             scale = 1
         self.norm = scale * sum([squares[i] for i in squares if i not in personal]) ** 0.5
 
-    def _read_norms(self, tensors: list[torch.Tensor]) -> list[float]:
-        """On a device, this also reads the scores, so that a step waits for it only once."""
-        if all([tensor.is_cpu for tensor in tensors]):
-            return [norm.item() for norm in torch._foreach_norm(tensors)]
-        means = [value for own, _ in self.scores for value in (own.loss, *own.metrics.values())]
-        numbers = iter(read_scalars([*means, *_norms(tensors)]))
-        for scores, _ in self.scores:
-            scores.loss = torch.tensor(next(numbers), dtype=torch.float64, device="cpu")
-            scores.metrics = {name: next(numbers) for name in scores.metrics}
-        return list(numbers)
+    def _clip_on_device(
+        self, gradients: list[torch.Tensor], are_shared: list[bool], limit: float
+    ) -> None:
+        """Computes the same without reading a number, which would wait for the device."""
+
+        def total(norms: Sequence[torch.Tensor]) -> torch.Tensor:
+            return torch.linalg.vector_norm(torch.stack(list(norms)), dtype=torch.float64)
+
+        norms = torch._foreach_norm(gradients)
+        whole = total(norms)
+        shared = list(itertools.compress(norms, are_shared))
+        self.norm = whole if all(are_shared) else total(shared) if shared else 0
+        if limit:
+            scale = torch.full_like(whole, limit) / (whole + 1e-6)
+            scale = scale.where(scale < 1, 1)
+            torch._foreach_mul_(gradients, scale.to(gradients[0].dtype))
+            self.norm = scale * self.norm
 
     def report(self) -> StepReport:
+        if isinstance(self.norm, torch.Tensor):  # read the scores too, and so wait only once
+            means = [value for own, _ in self.scores for value in (own.loss, *own.metrics.values())]
+            self.norm, *rest = read_scalars([self.norm, *means])
+            numbers = iter(rest)
+            for scores, _ in self.scores:
+                scores.loss = torch.tensor(next(numbers), dtype=torch.float64, device="cpu")
+                scores.metrics = {name: next(numbers) for name in scores.metrics}
         batches = [scores.report(count) for scores, count in self.scores]
         return StepReport(
             batches, self.norm, [gradient is None for gradient in self.gradients.values()]
@@ -203,12 +225,15 @@ class Session:
             self._subtract(zip(result.gradients, _present(result.gradients)))
         else:
             self.update(result.gradients, rates)
-        # Apply SCAFFOLD's correction for client drift; see models/optim/step_correction.hpp.
+        self.correct_drift(rates)
+        return report
+
+    def correct_drift(self, rates: StepRates | None) -> None:
+        """Applies SCAFFOLD's correction after a step; see models/optim/step_correction.hpp."""
         if self._drift and rates is not None:
             self._subtract(
                 (name, drift * rates.learning_rate) for name, drift in self._drift.items()
             )
-        return report
 
     def update(self, gradients: Gradients, rates: StepRates | None) -> None:
         """Steps the task's optimizers.
@@ -260,12 +285,6 @@ class Session:
             name: part.view(value.shape).to(value.device)
             for (name, value), part in zip(values.items(), parts)
         }
-
-
-def _norms(tensors: list[torch.Tensor]) -> Sequence[torch.Tensor]:
-    if len({tensor.device for tensor in tensors}) == 1:  # the same kernels, in one call
-        return torch._foreach_norm(tensors)
-    return list(map(torch.linalg.vector_norm, tensors))
 
 
 def _present(gradients: Gradients) -> list[torch.Tensor]:

@@ -6,14 +6,16 @@ record, a dataclass that `codec` encodes. The other end is `executor_channel`.
 
 from __future__ import annotations
 
+import contextlib
 import dataclasses
 import functools
 import io
 import os
 import socket
 import sys
+from collections.abc import Callable
 from types import ModuleType
-from typing import Any, ClassVar
+from typing import Any, ClassVar, NoReturn
 
 from .channel_wire import Done, LoadedSource, TakenDevice
 from .codec import Parts, decode, encode, name_of, name_of_message
@@ -28,6 +30,8 @@ class Channel:
         file = io.FileIO(connection.detach(), "r+")
         self._stream = io.BufferedRWPair(file, file)
         self._queued: list[object] = []
+        #: Ends the executor.
+        self.on_hangup: Callable[[], NoReturn] = functools.partial(os._exit, 0)
 
     def next_message(self) -> bytes:
         """Returns an encoded message; empty at the end of the stream."""
@@ -41,7 +45,7 @@ class Channel:
     def receive[Record](self, expected: type[Record]) -> Record:
         """Waits for a record in the middle of a request. Exits if the runtime has ended."""
         if not (message := self.next_message()):
-            os._exit(0)
+            self.on_hangup()
         return decode(message, expected)
 
     def send(self, record: object) -> None:
@@ -55,6 +59,10 @@ class Channel:
     def queue(self, record: object) -> None:
         """Sends a report ahead of the next message."""
         self._queued.append(record)
+
+    def close(self) -> None:
+        with contextlib.suppress(OSError):
+            self._stream.close()
 
     def queue_device(self, name: str, slot: int) -> None:
         """Sends the device of a task's model ahead of the next message."""

@@ -44,6 +44,8 @@ class GpuUsage:
 
     description: str
     peak_bytes: int
+    #: Why the steps do not run as CUDA graphs; empty if nothing is known.
+    obstacle: str = ""
 
 
 @dataclass
@@ -72,5 +74,3 @@ class Failure:
     text: str
     #: Whether the executor has become unusable, so that the runtime must replace it.
     is_fatal: bool
-    #: Whether the GPU was full, and the executor has made room for a repetition.
-    is_repeatable: bool = False

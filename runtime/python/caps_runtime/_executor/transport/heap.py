@@ -1,12 +1,13 @@
 """Lets a Python executor use the runtime's tensors without copying them.
 
-The runtime keeps flat vectors in a shared memory file, and its requests refer to them by offset.
-This module maps that file into memory, protects read-only vectors from the user's code, and splits
-vectors into views. The C++ side is runtime/bridge/shared_heap.hpp.
+The runtime keeps flat vectors in a shared memory file or on a GPU, and its requests refer to them
+by offset. This module maps them, protects read-only vectors from the user's code, and splits
+vectors into views. The C++ side is runtime/bridge/vector_heap.hpp.
 """
 
 from __future__ import annotations
 
+import abc
 import collections
 import ctypes
 import functools
@@ -30,19 +31,52 @@ _memcmp = ctypes.CDLL(None).memcmp
 _memcmp.argtypes = ctypes.c_void_p, ctypes.c_void_p, ctypes.c_size_t
 
 
-class Heap:
-    """Gives access to the runtime's vectors in shared memory, by their offsets in the file."""
+class VectorHeap(abc.ABC):
+    """Gives access to the runtime's vectors, by their offsets."""
 
-    def __init__(self, memory_fd: int, access: int = mmap.ACCESS_WRITE) -> None:
-        self.memory_fd, self._access = memory_fd, access
-        #: The mapped segments, keyed by their offsets in the file.
-        self._segments: dict[int, mmap.mmap] = {}
-        self._end = 0
+    def __init__(self, device: torch.device) -> None:
+        self.device = device
         #: Returns the vector with a dtype, a number of elements and an offset in bytes.
         self.vector = functools.lru_cache(_MAX_VIEWS)(self._map)
 
     def at(self, place: Place) -> torch.Tensor:
         return self.vector(place.dtype, place.numel, place.offset)
+
+    @abc.abstractmethod
+    def _map(self, dtype: torch.dtype, numel: int, offset: int) -> torch.Tensor: ...
+
+
+class DeviceHeap(VectorHeap):
+    """The vectors on a GPU, for an executor in the runtime's process. An offset is an address."""
+
+    def _map(self, dtype: torch.dtype, numel: int, offset: int) -> torch.Tensor:
+        return _borrow(dtype, numel, offset, self.device)
+
+
+@functools.lru_cache(1000)
+def host_vector(dtype: torch.dtype, numel: int, address: int) -> torch.Tensor:
+    """Returns a vector in the memory of this process, without owning it."""
+    return _borrow(dtype, numel, address, torch.device("cpu"))
+
+
+def _borrow(dtype: torch.dtype, numel: int, address: int, device: torch.device) -> torch.Tensor:
+    result = torch.empty(0, dtype=dtype, device=device)
+    if numel > 0:
+        size = numel * dtype.itemsize
+        result.set_(torch._C._construct_storage_from_data_pointer(address, device, size))
+    vars(result)["is_borrowed"] = True
+    return result
+
+
+class Heap(VectorHeap):
+    """The vectors in shared memory, for a forked executor. An offset is a position in the file."""
+
+    def __init__(self, memory_fd: int, access: int = mmap.ACCESS_WRITE) -> None:
+        super().__init__(torch.device("cpu"))
+        self.memory_fd, self._access = memory_fd, access
+        #: The mapped segments, keyed by their offsets in the file.
+        self._segments: dict[int, mmap.mmap] = {}
+        self._end = 0
 
     def _map(self, dtype: torch.dtype, numel: int, offset: int) -> torch.Tensor:
         if numel == 0:
@@ -135,12 +169,12 @@ def cached_by_address[Views](
 ) -> Callable[[torch.Tensor], Views]:
     """Caches a function that makes `view_count` views of a vector.
 
-    The cache keeps the vectors alive, so it leaves out those on a device.
+    The cache keeps the vectors alive, so it leaves out those that own memory on a device.
     """
     known: dict[int, Views] = {}
 
     def cached(vector: torch.Tensor) -> Views:
-        if not vector.is_cpu:
+        if not (vector.is_cpu or "is_borrowed" in vars(vector)):
             return split(vector)
         if (views := known.get(vector.data_ptr())) is None:
             if len(known) * view_count > _MAX_VIEWS:

@@ -8,6 +8,7 @@ Each dataclass mirrors a struct of runtime/bridge/task_wire.hpp, which has furth
 """
 
 from dataclasses import dataclass, field
+from typing import ClassVar
 
 import torch
 
@@ -41,8 +42,20 @@ class Settings:
 
 
 @dataclass
+class Loaded:
+    device: str = ""
+    device_count: int = 0
+    free_bytes: int = 0
+    #: If set, the task should rather run within the runtime's process, on this libpython.
+    python_library: str = ""
+    python_program: str = ""
+
+
+@dataclass
 class Load:
     settings: Settings
+    runtime_devices: list[str] = field(default_factory=list)
+    runtime_library: str = ""
 
 
 @dataclass
@@ -220,27 +233,10 @@ class Place:
 
 
 @dataclass
-class VectorCopy:
-    source: Place
-    target: Place
+class SkipPasses:
+    """Lists the passes that count as zero, because each has ended an earlier attempt."""
 
-
-@dataclass
-class BeginJob:
-    """Precedes the requests of a job if the model is on a device."""
-
-    #: The offsets of the vectors that may stay on the device.
-    kept: list[int]
-    copies: list[VectorCopy]
-    #: The passes of a private run that have ended earlier attempts at this job.
-    failed_passes: list[UInt64]
-
-
-@dataclass
-class Fetch:
-    """Asks for the values of vectors that may be only on the device."""
-
-    offsets: list[int]
+    ids: list[UInt64]
 
 
 @dataclass
@@ -358,6 +354,21 @@ class StepReport:
     norm: float
     #: For each parameter, whether it got no gradient.
     missing: list[bool]
+    #: Whether the numbers above are placeholders; see `LaneWork`.
+    is_pending: bool = False
+
+
+@dataclass
+class LaneWork:
+    """Says that a request has only queued its work on a CUDA stream.
+
+    Each pending step writes its norm, its loss and its sorted metrics to a row of `scores`.
+    """
+
+    row_size: ClassVar[int] = 64
+
+    stream: int
+    lanes: int
 
 
 @dataclass
@@ -366,6 +377,7 @@ class ComputedGradient:
     #: Whether the model has changed its own weights. The runtime then sends `StoreModel`.
     has_new_weights: bool
     optimizer_state: OptimizerOutput | None
+    lane: LaneWork | None = None
 
 
 @dataclass
@@ -376,6 +388,7 @@ class Gradient:
     #: If positive, the norm to which DP-SGD clips each sample's gradient.
     clip_norm: float = 0
     optimizer_state: OptimizerInput | None = None
+    scores: int = 0
 
 
 @dataclass
@@ -396,6 +409,7 @@ class SessionStart:
 class TakenSteps:
     reports: list[StepReport]
     optimizer_states: list[OptimizerOutput] | None
+    lane: LaneWork | None = None
 
 
 @dataclass
@@ -406,6 +420,7 @@ class Train:
     steps: list[TrainingStep]
     seconds: float
     is_last: bool
+    scores: int = 0
 
 
 @dataclass

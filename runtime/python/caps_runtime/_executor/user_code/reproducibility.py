@@ -32,8 +32,10 @@ def seed_generators(seed: int, device: torch.device | None = None) -> None:
     """Seeds the global generators of Python, NumPy and torch (for all devices by default)."""
     random.seed(seed)
     np.random.seed(seed % 2**32)
-    if device is not None and device.type == "cpu":
+    if device is not None and device.type in ("cpu", "cuda"):
         torch.default_generator.manual_seed(seed)  # much faster than torch.manual_seed
+        for generator in torch.cuda.default_generators if device.type == "cuda" else ():
+            generator.manual_seed(seed)
     else:
         torch.manual_seed(seed)
 

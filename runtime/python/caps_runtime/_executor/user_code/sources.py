@@ -54,6 +54,17 @@ class Sources:
         self._installed = set(map(os.path.abspath, sys.path))
         sys.meta_path.insert(sys.meta_path.index(PathFinder), self)
 
+    def forget(self) -> None:
+        """Undoes `install`, and unloads the user's modules."""
+        if self not in sys.meta_path:
+            return
+        sys.meta_path.remove(self)
+        for name, module in list(sys.modules.items()):
+            if module is self._main or name.partition(".")[0] in self.packages:
+                del sys.modules[name]
+        sys.path[:] = [entry for entry in sys.path if os.path.abspath(entry) in self._installed]
+        self.packages, self._main = set(), None
+
     def enter(self, root: str) -> None:
         """Puts the entry point's directory on ``sys.path``, as ``python file.py`` does."""
         self._root = root
@@ -156,5 +167,5 @@ def source_directory(main: ModuleType | None, root: str) -> str:
     return getattr(main, "__source_directory__", root)
 
 
-#: An executor loads one entry point.
+#: A process loads one entry point at a time.
 SOURCES = Sources()
