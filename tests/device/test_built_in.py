@@ -50,7 +50,7 @@ def assert_repeats(scenario, *settings, threads=(1, 4)):
 def test_ring3_repeats_and_has_the_accuracy_of_the_cpu():
     assert_repeats(RING3, threads=(1, 2, 8))
     command(*arguments(RING3, "cpu", device="cpu"))
-    gpu, cpu = (summary(out)["result"]["test_accuracy"] for out in ("1", "cpu"))
+    gpu, cpu = (summary(out)["mean_test_acc"] for out in ("1", "cpu"))
     print(f"ring3: {gpu} on the GPU, {cpu} on the CPU")
     assert gpu == pytest.approx(cpu, abs=0.005)
 
@@ -110,5 +110,5 @@ def test_a_stopped_run_resumes_on_the_gpu_and_on_a_cpu():
     command("resume", "gpu")
     assert weights("gpu") == weights("whole")
     command("resume", "cpu", CUDA_VISIBLE_DEVICES="")
-    resumed, whole = (summary(out)["result"]["test_accuracy"] for out in ("cpu", "whole"))
+    resumed, whole = (summary(out)["mean_test_acc"] for out in ("cpu", "whole"))
     assert resumed == pytest.approx(whole, abs=0.02)
