@@ -5,10 +5,10 @@ FROM --platform=linux/amd64 debian:12-slim
 
 WORKDIR /opt/caps
 COPY . .
-# The installed program needs the standard library of the compiler in build/conda-gxx.
+# The installed program needs the libraries in build/toolchain and build/conda.
 RUN ./bootstrap run --version \
   && build/tools/cmake --install build --strip \
-  && find build -mindepth 1 -maxdepth 1 ! -name 'conda*' ! -name tools -exec rm -rf {} + \
+  && find build -mindepth 1 -maxdepth 1 ! -name 'conda*' ! -name 'tool*' -exec rm -rf {} + \
   && rm -rf build/conda-cache /root/.cache /var/lib/apt/lists/*
 
 ENV VIRTUAL_ENV=/opt/venv PATH=/opt/venv/bin:/opt/caps/build/tools:$PATH

@@ -48,7 +48,9 @@ sanitize_thread() {
   # An uninstrumented CAF hides its synchronization, so every message would be
   # reported as a race.
   build_from_archive caf "$caf" "-fsanitize=thread -O2 -g1"
-  configure tsan "$root/build-tsan" "-DCMAKE_PREFIX_PATH=$caf"
+  configure tsan "$root/build-tsan" -DCAF_INCLUDE_DIR="$caf/include" \
+    -DCAF_core_LIBRARY="$caf/lib/libcaf_core.so" -DCAF_io_LIBRARY="$caf/lib/libcaf_io.so" \
+    -DCMAKE_EXE_LINKER_FLAGS="-Wl,-rpath,$caf/lib"
   build "$root/build-tsan" "${thread_targets[@]}"
   # A run survives the loss of a node process, so a test can pass despite a race.
   local reports=$root/build-tsan/reports status=0
@@ -91,7 +93,7 @@ sanitize_fuzz() {
 sanitize() {
   packages+=("${sanitizer_packages[@]}" "${test_packages[@]}")
   needs_python=1
-  use_system
+  provide_dependencies
   sanitizer_settings
   local which=${1:-all}
   shift || true

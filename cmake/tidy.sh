@@ -8,8 +8,7 @@ tidy_packages=(clang-22 clang-tidy-22)
 # tidy([directories and sources, relative to the repository root]).
 tidy() {
   packages+=("${tidy_packages[@]}")
-  install_packages
-  provide_build_tools
+  provide_dependencies
   (($#)) || set -- messages actors
   local folder=$root/build-tidy
   # Start over if the configuration has changed.

@@ -5,25 +5,14 @@
 # pyproject.toml refers to this directory.
 stage=$release/wheel
 
-# Prints the directory of the build that the wheel packs. A release build on
-# other dependencies is left alone.
-wheel_build_folder() {
-  local origin
-  origin=$(dependency_source) || exit
-  if [[ $origin == conda ]]; then
-    echo "$release"
-  else
-    echo "$release/portable"
-  fi
-}
-
 build_wheel() {
-  release=$(wheel_build_folder)
-  CAPS_DEPENDENCIES=conda
+  needs_python=1
   locked prepare_release
+  [[ $python == "$release"/conda/* ]] || die "the wheel contains the LibTorch of build/conda;" \
+    "unset CAPS_PYTHON, and delete $release/chosen_python"
   locked build_program "$release"
   local tools=$release/venv-wheel
-  bash "$root/tests/runtime/python/make_venv.sh" "$CONDA_PREFIX/bin/python3" \
+  bash "$root/tests/runtime/python/make_venv.sh" "$python" \
     "$tools" "$root/cmake/wheel_requirements.txt" >&2
   export PATH=$tools/bin:$PATH
 

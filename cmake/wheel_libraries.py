@@ -83,11 +83,11 @@ def use_system_terminfo_layout(library):
     library.write_bytes(library.read_bytes().replace(b"%s/./%02x/%s\0", b"%s/././%c/%s\0"))
 
 
-def link_to_bundle(file, sonames, prefix):
-    """Makes a program or library load its dependencies from the wheel's lib directory."""
+def link_to_bundle(file, sonames, folder):
+    """Makes a program or library load its dependencies from the wheel, instead of `folder`."""
     # Wheels have no symbolic links, such as the one from libblas to OpenBLAS.
     for needed in run("patchelf", "--print-needed", file).split():
-        soname = sonames.get((prefix / "lib" / needed).resolve(), needed)
+        soname = sonames.get((folder / needed).resolve(), needed)
         if soname != needed:
             run("patchelf", "--replace-needed", needed, soname, file)
     # RPATH, unlike RUNPATH, has priority over LD_LIBRARY_PATH.
@@ -135,11 +135,11 @@ def copy_licenses(files, owners, prefix, folder):
 
 
 def main(build, stage):
-    prefix = (build / "conda").resolve()
+    prefix, torch_prefix = build / "toolchain", build / "conda"
     glibc = Path(run(prefix / "bin/g++", "-print-sysroot").strip(), "lib64").resolve()
     program, bundle = stage / "install/bin/caps_runtime", stage / "install/lib"
-    owners = packages_by_file(prefix)
-    libraries = loaded_libraries(build / "caps_runtime", glibc, prefix)
+    owners = packages_by_file(prefix) | packages_by_file(torch_prefix)
+    libraries = loaded_libraries(build / "caps_runtime", glibc, build)
     sonames = {
         file: run("patchelf", "--print-soname", file).strip() or file.name for file in libraries
     }
@@ -147,11 +147,11 @@ def main(build, stage):
     bundle.mkdir()
     for library, soname in sonames.items():
         run("strip", "-o", bundle / soname, library)
-        link_to_bundle(bundle / soname, sonames, prefix)
+        link_to_bundle(bundle / soname, sonames, library.parent)
         if library in owners:
-            remove_prefix(bundle / soname, os.fsencode(prefix))
+            remove_prefix(bundle / soname, os.fsencode(library.parent.parent))
     use_system_terminfo_layout(bundle / "libtinfo.so.6")
-    link_to_bundle(program, sonames, prefix)
+    link_to_bundle(program, sonames, prefix / "lib")
     loaded_libraries(program, glibc, bundle)  # fails unless the bundle is complete
 
 

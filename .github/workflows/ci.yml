@@ -15,7 +15,7 @@ concurrency:
 
 jobs:
   debian:
-    name: Tests on Debian's packages
+    name: Tests on a bare Debian
     runs-on: ubuntu-24.04
     timeout-minutes: 180
     container:
@@ -26,15 +26,12 @@ jobs:
       - uses: actions/checkout@v5
       - run: .ci/run
 
-  conda:
-    name: Tests, wheel and manual on conda-forge's packages
+  packages:
+    name: Wheel and manual
     runs-on: ubuntu-24.04
     timeout-minutes: 180
-    env:
-      CAPS_DEPENDENCIES: conda
     steps:
       - uses: actions/checkout@v5
-      - run: .ci/run
       - run: ./bootstrap wheel
       - run: sudo env HOME="$HOME" tests/wheel/run build/tests/wheel/systems sysroot
       - uses: actions/upload-artifact@v6

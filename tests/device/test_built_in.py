@@ -1,4 +1,4 @@
-"""Built-in models on the device CAPS_TEST_DEVICE: a GPU, or "privateuseone" for the emulated one."""
+"""Built-in models on the device CAPS_TEST_DEVICE: "cuda", or the emulated "privateuseone"."""
 
 import json
 import os

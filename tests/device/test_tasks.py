@@ -10,6 +10,7 @@ import os
 import shutil
 import sqlite3
 import subprocess
+import tomllib
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
@@ -212,13 +213,15 @@ def test_a_device_side_assertion_counts_as_zero_in_a_private_run(settings):
     assert_same_weights("gpu", "cpu", tolerance=1e-4)
 
 
-def test_a_full_gpu_changes_no_bit():
+def test_nodes_that_do_not_fit_on_the_gpu_keep_their_vectors_on_the_host():
     settings = "nodes.count=12", "training.steps=2", "training.batch_size=4", "recording.level=off"
     together(
         lambda: train("full", "wide", *settings, "task.options.gpu_bytes=500_000_000"),
         lambda: train("roomy", "wide", *settings),
     )
-    assert_same_weights("full", "roomy")
+    assert_same_weights("full", "roomy", tolerance=1e-3)
+    for run, device in ("full", "cpu"), ("roomy", "auto"):
+        assert tomllib.loads(Path(run, "scenario.toml").read_text())["model"]["device"] == device
 
 
 def estimate(*arguments):

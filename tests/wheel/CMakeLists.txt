@@ -11,5 +11,3 @@ set_tests_properties(wheel.bare_systems PROPERTIES
   FIXTURES_REQUIRED wheel SKIP_RETURN_CODE 77)
 set_tests_properties(wheel.build wheel.bare_systems PROPERTIES
   LABELS "wheel;long" TIMEOUT 2400)
-# Beside a build on system packages, it compiles the program again.
-set_tests_properties(wheel.build PROPERTIES TIMEOUT 7200)

@@ -78,10 +78,9 @@ def pytest_runtest_logreport(report):
 
 
 def needs_debian_package(name, is_installed):
-    """Skips a test whose tool is not in environment.yml. With Debian's packages, it must run."""
+    """Skips a test whose tool is missing, unless bootstrap has been able to install it."""
     reason = f"needs Debian's {name} or its equivalent"
-    record = Path(EXECUTABLE).with_name("dependencies")  # written by bootstrap
-    is_required = record.exists() and record.read_text().startswith("system")
+    is_required = os.geteuid() == 0 and "\nID=debian\n" in Path("/etc/os-release").read_text()
     return pytest.mark.skipif(not is_installed and not is_required, reason=reason)
 
 

@@ -8,9 +8,11 @@ import platform
 import re
 import shutil
 import subprocess
+import sys
 from pathlib import Path
 
 import pytest
+import torch
 
 from conftest import EXECUTABLE
 
@@ -54,27 +56,30 @@ def shell(tmp_path):
     return run
 
 
-@pytest.mark.parametrize(
-    ("debian", "root", "missing", "before", "expected"),
-    [
-        ("true", "true", "cmake", "", "system"),
-        ("true", "false", "", "", "system"),
-        ("true", "false", "cmake", "", "conda"),
-        ("false", "true", "", "", "conda"),
-        ("true", "true", "", "CAPS_DEPENDENCIES=conda", "conda"),
-        ("true", "true", "", "record_dependencies build 'conda 1'", "conda"),
-        ("false", "false", "", "record_dependencies build system", "system"),
-        ("true", "true", "", "record_dependencies build conda; CAPS_DEPENDENCIES=system", "system"),
-    ],
-)
-def test_source_of_dependencies(shell, debian, root, missing, before, expected):
-    system = f"is_supported_debian() {{ {debian}; }}; can_be_root() {{ {root}; }}"
-    packages = f"missing_packages() {{ echo {missing}; }}"
-    assert shell(f"{system}; {packages}; {before}\ndependency_source") == expected
+def test_the_named_interpreter_stays_chosen(shell, tmp_path):
+    steps = "install_packages() { :; }; use_toolchain() { :; }; configure() { echo $python; }"
+    assert shell(f"{steps}; chosen_python") == f"{tmp_path}/build/conda/bin/python3"
+    shell("mkdir build")
+    assert shell(f"{steps}; CAPS_PYTHON={sys.executable} prepare_release") == sys.executable
+    assert shell(f"{steps}; prepare_release") == sys.executable
+    assert not (tmp_path / "installs").exists()
+    assert torch.__version__.partition("+")[0] in shell("cat build/dependencies")
 
 
-def test_unknown_source_is_refused(shell):
-    assert "found 'apt'" in shell("CAPS_DEPENDENCIES=apt ./bootstrap run", code=1)
+def test_an_interpreter_without_pytorch_is_refused(shell):
+    shell(f"mkdir build; {sys.executable} -m venv --without-pip bare")
+    steps = "install_packages() { :; }; use_toolchain() { :; }"
+    error = shell(f"{steps}; CAPS_PYTHON=bare/bin/python prepare_release", code=1)
+    assert "bare/bin/python has no PyTorch" in error
+    assert "cannot run 'missing'" in shell("CAPS_PYTHON=missing prepare_release", code=1)
+    assert shell("ls build") == ""
+
+
+def test_debians_packages_are_optional(shell):
+    system = (
+        "is_supported_debian() { :; }; can_be_root() { false; }; missing_packages() { echo x; }"
+    )
+    assert "continuing without Debian's x" in shell(f"{system}; install_packages 2>&1")
 
 
 @pytest.mark.parametrize(
@@ -96,16 +101,16 @@ def test_only_the_first_build_is_announced(shell, cores, gigabytes, minutes):
 
 
 def test_only_other_dependencies_reset_the_build(shell):
-    shell("mkdir build; touch build/{CMakeCache.txt,notes}")
-    assert "CMakeCache.txt" in shell("record_dependencies build system; ls build")
-    assert shell("record_dependencies build conda; ls build").split() == ["dependencies", "notes"]
+    shell("record_dependencies build old; touch build/{CMakeCache.txt,notes}")
+    assert "CMakeCache.txt" in shell("record_dependencies build old; ls build")
+    assert shell("record_dependencies build new; ls build").split() == ["dependencies", "notes"]
 
 
 @pytest.mark.skipif(platform.machine() != "x86_64", reason="the environment is for x86-64")
 def test_environment_follows_its_file(shell):
     """The conda environment is rebuilt only if environment.yml has changed and can be solved."""
-    create = "setup_script conda_environment build/conda --only zlib zstd --add zstd=7"
-    shell("sed -i 's/zlib=.*/zlib=1 # comment/' environment.yml")
+    create = "setup_script conda_environment build/conda zstd=7 --file environment.yml"
+    shell(r"printf 'name: x\ndependencies:\n  - zlib=1 # comment\n' >environment.yml")
     assert "cannot create" in shell(f"INSTALL_STATUS=1 {create}", code=1)
     assert shell(f"{create}; {create}; cat installs").splitlines() == ["zlib=1 zstd=7"] * 2
     shell("touch build/conda/old; sed -i s/zlib=1/zlib=2/ environment.yml")
@@ -118,26 +123,10 @@ def test_environment_follows_its_file(shell):
 
 @pytest.mark.skipif(platform.machine() != "x86_64", reason="the environment is for x86-64")
 def test_pip_keeps_the_pytorch_of_the_environment(shell):
-    create = "setup_script conda_environment 'my env'"
+    create = "setup_script conda_environment 'my env' pytorch"
     shell(f"{create}; touch 'my env'/conda-meta/pytorch-2.1.0-cpu_0.json; {create}")
     assert shell("cat 'my env/pip.conf'").endswith("/my%20env/pip-constraints.txt")
     assert shell("cat 'my env/pip-constraints.txt'") == "torch==2.1.0.*"
-
-
-@pytest.mark.parametrize(
-    ("gcc", "cmake", "installed"),
-    [("16.2.0", "4.10.1", []), ("12.2.0", "4.4.0", ["gxx"]), ("16.1.0", "3.25.1", ["cmake"])],
-)
-def test_only_old_tools_are_replaced(shell, gcc, cmake, installed):
-    tools = f"c++() {{ echo {gcc}; }}; cmake() {{ echo cmake version {cmake}; }}"
-    found = shell(f"{tools}; touch installs; provide_build_tools; cat installs")
-    assert re.findall("^[a-z]+", found, re.MULTILINE) == installed
-
-
-def test_only_tests_need_python(shell):
-    offline = "install_packages() { :; }; provide_build_tools() { :; }; export INSTALL_STATUS=1"
-    assert "continuing without Python" in shell(f"{offline}; use_system 2>&1")
-    assert "cannot create" in shell(f"{offline}; needs_python=1; use_system", code=1)
 
 
 def test_stale_configurations_are_discarded(shell):
@@ -157,7 +146,7 @@ def test_concurrent_calls_take_turns(shell):
 
 
 def test_path_with_spaces_is_refused(shell):
-    assert "without spaces" in shell("use_conda 'a b/conda'", code=1)
+    assert "without spaces" in shell("release='a b'; use_toolchain", code=1)
 
 
 def test_archives_are_verified(tmp_path, monkeypatch):

@@ -10,6 +10,7 @@ from pathlib import Path
 
 import pytest
 import torch
+from caps_runtime._executor.transport.device_memory import DeviceMemory, is_out_of_memory
 from torch import nn
 from torch.nn import functional
 from torch.testing import assert_close
@@ -18,7 +19,6 @@ from caps_runtime import Task
 from caps_runtime._executor.errors import TaskError
 from caps_runtime._executor.optimization.optimizers import TaskOptimizer
 from caps_runtime._executor.transport import heap, task_wire
-from caps_runtime._executor.transport.device_memory import DeviceMemory, is_out_of_memory
 from caps_runtime._executor.user_code import adaptive_pooling, determinism
 from executor_client import ExecutorClient
 

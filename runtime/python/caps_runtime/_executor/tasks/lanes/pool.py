@@ -18,6 +18,7 @@ from typing import Any
 
 import torch
 
+from ...devices import count_and_free_bytes
 from ...errors import CorruptModelError
 from ...model.device_vectors import DeviceVectors
 from ...transport.task_wire import BatchScores, LaneWork, ModelVectors, StepReport, TrainingStep
@@ -60,7 +61,7 @@ class LanePool:
         self._nondeterministic, device = nondeterministic, trainer.objective.device
         self._default = torch.cuda.default_stream(device)
         needed = _MEMORY_FACTOR * torch.cuda.max_memory_reserved(device)
-        room = torch.cuda.mem_get_info(device)[0] // 2 // needed
+        room = count_and_free_bytes(device)[1] // 2 // needed
         self._limit = min(int(os.environ.get("CAPS_LANES", _MAX_LANES)), nodes, room)
         self._lanes: collections.deque[Lane] = collections.deque()
         self._sightings: set[Hashable] = set()
