@@ -1,7 +1,7 @@
 # Numerics: models, datasets, optimizers and update rules. No CAF.
 caps_library(models OPTIMIZE -O1 PRECOMPILE
   LINK caps::base caps::torch nlohmann_json::nlohmann_json
-    ZLIB::ZLIB ${CMAKE_DL_LIBS})
+    Threads::Threads ZLIB::ZLIB ${CMAKE_DL_LIBS})
 target_link_libraries(caps_models PRIVATE caps::minizip caps::xxhash
   Boost::headers)
 

@@ -565,20 +565,8 @@ step_profile probe_step(const run_plan& plan) {
 
 // -- GPU memory ---------------------------------------------------------------
 
-/// What a Python task needs on its GPUs. Call it after `probe_step`.
-double task_gpu_memory(const run_plan& plan, size_t executors) {
-  auto each = static_cast<double>(executor_gpu_bytes());
-  auto result = static_cast<double>(executors) * each;
-  // Each node leaves its weights, gradient and optimizer state there.
-  if (each > 0 && plan.optimizers.inner && plan.training.privacy == nullptr)
-    result += static_cast<double>(resident_models(plan))
-              * (2 + plan.optimizers.inner->state_vectors) * vector_bytes(plan);
-  return result;
-}
-
-/// What this program itself needs on its GPUs. Call it after `probe_step`.
-double own_gpu_memory(const run_plan& plan, const memory_cost& state,
-                      size_t threads, size_t processes) {
+/// What the steps of a built-in model need on its GPUs.
+double own_step_memory(const run_plan& plan, size_t threads, size_t processes) {
   auto device = plan.training.options.device();
   auto* allocator
     = device.is_cuda()
@@ -591,9 +579,22 @@ double own_gpu_memory(const run_plan& plan, const memory_cost& state,
   auto stats = allocator->getDeviceStats(device.index());
   auto lasting = static_cast<double>(stats.allocated_bytes.front().current);
   auto step = static_cast<double>(stats.reserved_bytes.front().peak) - lasting;
-  return state.resident * vector_bytes(plan)
-         + static_cast<double>(processes) * lasting
+  return static_cast<double>(processes) * lasting
          + static_cast<double>(std::max(threads, processes)) * step;
+}
+
+/// The nodes' vectors on the GPUs, and the steps. Call it after `probe_step`.
+double gpu_memory(const run_plan& plan, size_t threads, size_t processes) {
+  if (gpu_in_use().empty())
+    return 0;
+  auto executors
+    = plan.model->describe().gpu ? processes : std::max(threads, processes);
+  auto steps = executor_gpu_bytes() > 0
+                 ? static_cast<double>(executors)
+                     * static_cast<double>(executor_gpu_bytes())
+                 : own_step_memory(plan, threads, processes);
+  auto vectors = memory_of_nodes(plan, {}, /*on_device=*/true).resident;
+  return steps + vectors * vector_bytes(plan);
 }
 
 // -- time ---------------------------------------------------------------------
@@ -688,9 +689,7 @@ resource_estimate estimate_resources(const run_plan& plan, size_t threads,
   return {.memory_bytes = memory + step.library_bytes
                           + static_cast<double>(std::max(threads, processes))
                               * step.working_bytes,
-          .gpu_memory_bytes
-          = task_gpu_memory(plan, std::max(threads, processes))
-            + own_gpu_memory(plan, state, threads, processes),
+          .gpu_memory_bytes = gpu_memory(plan, threads, processes),
           .recording_bytes = recording,
           .disk_bytes = recording + other_file_bytes(plan, state),
           .temporary_bytes = spilled_bytes(plan, state, processes),

@@ -10,6 +10,7 @@
 #include "runtime/os/json_output.hpp"
 #include "runtime/os/setup_phase.hpp"
 #include "runtime/os/standard_streams.hpp"
+#include "runtime/os/version.hpp"
 #include "runtime/recording/format/lock_probe.hpp"
 #include "runtime/recording/format/recorded_gpu.hpp"
 #include "runtime/recording/merge/merge.hpp"
@@ -258,6 +259,9 @@ exit_code resume_run(const resume_options& options,
     if (!options.quiet && !describe_nondeterminism(file)) // has its own warning
       print_diagnostic("warning: {}: {}\n", file.path().string(), *reason);
   }
+  // Another LibTorch rounds differently too; selecting the kernels has warned.
+  if (file.meta("version") != version_text() && !on_real_clock)
+    last = from ? from->position : 0;
   auto spec = fork_spec(file, plan, last, settings.from);
   if (!on_real_clock)
     reports.prefix_length = spec.order_until;

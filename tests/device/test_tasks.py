@@ -236,9 +236,9 @@ def test_check_estimates_the_gpu_memory_of_a_task():
         lambda: estimate(*flags("wide", SHORT, "nodes.count=6")),
         lambda: command("check", "task.toml", "--trust", *flags("wide", SHORT)),
     )
-    # A node keeps its weights, its gradient and the two moments of Adam.
-    assert (many - few) / vector == pytest.approx(3 * 4, rel=0.2)
-    assert 3 * 4 + 5 < few / vector < 3 * 4 + 30
+    # A node keeps its weights, its gradient, the two moments of Adam, and what it has sent.
+    assert 3 * 4 <= (many - few) / vector <= 3 * 8
+    assert 3 * 4 + 5 < few / vector < 3 * 8 + 30
     assert "# GPU memory:" in text and own_gpu() in text, text
 
 

@@ -111,7 +111,7 @@ node_kinds(const run_plan& plan, std::span<const node_id> nodes) {
 }
 
 memory_cost memory_of_nodes(const run_plan& plan,
-                            std::span<const node_id> nodes) {
+                            std::span<const node_id> nodes, bool on_device) {
   if (!plan.facts.has_model)
     return {};
   const auto& training = plan.training;
@@ -146,7 +146,7 @@ memory_cost memory_of_nodes(const run_plan& plan,
       own.resident += training.has_idle_nodes
                         ? optimizer_share(plan, *node)
                         : 2 * optimizer_share(plan, *node) + moments;
-    if (node->device.value_or(at::kCPU).is_cpu())
+    if (node->device.value_or(at::kCPU).is_cpu() != on_device)
       result.resident += count * (own.resident + moments);
     // Federated runs are saved as a round begins, before any local step.
     result.stored

@@ -30,8 +30,10 @@ node_kinds(const run_plan& plan, std::span<const node_id> nodes = {});
 /// Sums the memory of `nodes`, or of all if it is empty, optimizers included.
 /// `compression` is the mean over all nodes. Keep the result, because computing
 /// it runs the optimizer and compressor.
+/// @param on_device whether `resident` counts the GPUs instead of the host
 memory_cost memory_of_nodes(const run_plan& plan,
-                            std::span<const node_id> nodes = {});
+                            std::span<const node_id> nodes = {},
+                            bool on_device = false);
 
 /// Whether a process that hosts the entire run keeps the nodes' vectors in a
 /// `spill_file`. That suits a large federated run, whose clients mostly wait.
