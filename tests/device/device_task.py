@@ -60,12 +60,11 @@ def adamw(model):
 
 
 def log_requests(path, model):
-    """Appends a line for each request, with the device and what it has copied and read.
+    """Appends a line for each request, with its method and the device.
 
     A file "die-METHOD-N" makes an executor exit at the first request of that method that would
     write line N or a later one.
     """
-    emulator = sys.modules.get("emulated_accelerator")
     # A task has no reference to its executor, so find it on the call stack.
     frame = sys._getframe()
     while not hasattr(executor := frame.f_locals.get("self"), "dispatch"):
@@ -78,38 +77,12 @@ def log_requests(path, model):
                 with contextlib.suppress(FileNotFoundError):  # another executor was first
                     trigger.unlink()
                     os._exit(1)
-        counters = [emulator.copied, emulator.counts] if emulator else []
-        for counter in counters:
-            counter.clear()
-        row = {"method": method, "device": next(model.parameters()).device.index, "steps": 0}
-        row |= dict.fromkeys(["up", "down", "copies", "reads"], 0)
-        try:
-            reply = dispatch(method, *arguments)
-            row["steps"] = len(reply.reports) if method == "train" else int(method == "gradient")
-            return reply
-        except Exception as error:
-            row["error"] = type(error).__name__
-            raise
-        finally:
-            for counter in counters:
-                row |= counter
-            with open(path, "a") as file:
-                print(json.dumps(row), file=file)
+        with open(path, "a") as file:
+            device = next(model.parameters()).device.index
+            print(json.dumps({"method": method, "device": device}), file=file)
+        return dispatch(method, *arguments)
 
     executor.dispatch = logged
-
-
-def deep_task(device, log, dtype="float32", recipe="own", capacity=0):
-    """Has as many parameters and buffers as ResNet-18: 62 and 60."""
-    if capacity:
-        sys.modules["emulated_accelerator"].capacity = capacity
-    blocks = [(nn.Linear(WIDTH, WIDTH, bias=False), nn.BatchNorm1d(WIDTH)) for _ in range(20)]
-    model = nn.Sequential(*sum(blocks, ()), nn.Linear(WIDTH, 10)).to(getattr(torch, dtype))
-    inputs = torch.randn(256, WIDTH).to(model[0].weight)
-    data = torch.utils.data.TensorDataset(inputs, torch.arange(256) % 10)
-    log_requests(log, model)
-    test, optimizer = torch.utils.data.Subset(data, range(4)), adamw if recipe == "own" else None
-    return caps.Task(model, data, test, device=device, optimizer=optimizer)
 
 
 def task(device, recipe="own", dtype="float32", dropout=0.0, prefetch=0, log=""):

@@ -101,7 +101,7 @@ def test_a_stopped_run_resumes_on_the_gpu_and_on_a_cpu():
     longer = "data.samples_per_node=2000", "training.epochs=12"
     command(*arguments(RING3, "whole", *longer))
     for out in ("gpu", "cpu"):
-        with start(*arguments(RING3, out, *longer, device="auto")) as run:
+        with start(*arguments(RING3, out, *longer)) as run:
             metrics = Path(out, "metrics.csv")
             while run.poll() is None and not (metrics.exists() and metrics.stat().st_size):
                 time.sleep(0.01)

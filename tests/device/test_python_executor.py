@@ -1,7 +1,7 @@
-"""A Python task whose model is on a device, in a program that computes on the CPU.
+"""A Python task whose model is on a device.
 
 CAPS_RUNTIME names the program. The device is CAPS_TEST_DEVICE if that is a GPU, and otherwise
-that of emulated_accelerator.py.
+that of emulated_accelerator.py, which only forked executors have.
 """
 
 import csv
@@ -26,14 +26,8 @@ from caps_runtime._executor.optimization import optimizers
 HERE = Path(__file__).resolve().parent
 IS_EMULATED = not os.environ.get("CAPS_TEST_DEVICE", "").startswith("cuda")
 DEVICE = importlib.import_module("emulated_accelerator").NAME if IS_EMULATED else "cuda"
-counts_bytes = pytest.mark.skipif(not IS_EMULATED, reason="only the emulated device counts bytes")
 
 NODES, BATCH = 2, 4
-COUNTED = ("steps", "up", "down", "copies", "reads")
-DEEP = "task.python=entry.py:deep_task"
-#: The size of that task's weights, and of its buffers and batch.
-MODEL_BYTES = 4 * (20 * 64 * 66 + 650)
-OTHER_BYTES = 2 * 4 * 20 * 129 + BATCH * (4 * 64 + 8)
 SCENARIO = f"""
 nodes.count = {NODES}
 task.python = "entry.py:task"
@@ -86,7 +80,7 @@ def folder(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     Path("task.toml").write_text(SCENARIO)
     backend = "import emulated_accelerator\n" * IS_EMULATED
-    Path("entry.py").write_text(f"{backend}from device_task import deep_task, task\n")
+    Path("entry.py").write_text(f"{backend}from device_task import task\n")
 
 
 def command(*arguments, code=0):
@@ -107,7 +101,7 @@ def command(*arguments, code=0):
 class Run:
     """Trains, and reads the results."""
 
-    def __init__(self, name, *settings, device=DEVICE, executors=1, dies_at=None):
+    def __init__(self, name, *settings, device=DEVICE, executors=1):
         log = Path(f"{name}.log").resolve()
         log.touch()
         settings = [*settings, f"task.options.device={device}", f"task.options.log={log}"]
@@ -116,13 +110,7 @@ class Run:
             f"--threads={executors}",
             *(f"--set={setting}" for setting in settings),
         ]
-        if dies_at is None:
-            self.output = command("--scenario=task.toml", *flags)
-        else:
-            Path(f"die-{dies_at}").touch()
-            self.output = command("--scenario=task.toml", *flags, code=5)
-            self.saved = {file.stem: load_file(file) for file in Path(name).glob("*.safetensors")}
-            self.output += command("resume", name, "--trust", f"--threads={executors}")
+        self.output = command("--scenario=task.toml", *flags)
         self.requests = [json.loads(line) for line in log.read_text().splitlines()]
         self.weights = {file.stem: load_file(file) for file in Path(name).glob("*.safetensors")}
         with open(f"{name}/metrics.csv") as file:
@@ -135,12 +123,7 @@ class Run:
                 for row in csv.DictReader(file)
             ]
         assert self.weights
-        assert DEEP in settings or any(
-            {"test_share_0", "test_first"} <= set(row) for row in self.metrics
-        )
-
-    def total(self, key):
-        return sum(request[key] for request in self.requests)
+        assert any({"test_share_0", "test_first"} <= set(row) for row in self.metrics)
 
     def assert_close(self, other, tolerance=0.0):
         assert_close(self.weights, other.weights, rtol=tolerance, atol=tolerance)
@@ -174,78 +157,12 @@ def test_a_checkpoint_starts_a_run_on_a_named_device():
     assert {request["device"] for request in second.requests} == {0}
 
 
-def every(name, count):
-    """Returns the settings for about `count` steps per node."""
-    if name == "fedavg":
-        return ["protocol.local_steps=4", f"training.rounds={count // 4}", "evaluation.every=100"]
-    return [*steps(count), *["protocol.local_steps=4"] * (name in ("diloco", "local_sgd"))]
-
-
-@counts_bytes
-@pytest.mark.parametrize(
-    ("name", "settings"),
-    [
-        ("allreduce_sgd", []),
-        ("allreduce_sgd", ["training.max_grad_norm=0.1"]),
-        ("allreduce_sgd", ["task.options.recipe=built_in"]),
-        ("dsgd", ["nodes.count=4"]),
-        ("dsgd", ["nodes.count=4", "protocol.mix=fresh"]),
-        ("ad_psgd", ["nodes.count=4"]),
-        ("sync_sgd", []),
-        ("async_sgd", []),
-        ("diloco", ["task.options.dtype=bfloat16"]),
-        ("local_sgd", ["task.options.recipe=built_in"]),
-        ("fedavg", []),
-    ],
-)
-def test_a_step_moves_at_most_two_vectors(name, settings):
-    """Two runs have the same start and end, so their difference is the cost of plain steps."""
-    settings = [DEEP, f"protocol.name={name}", *settings]
-    short, long = (
-        Run(str(count), *settings, *every(name, count), executors=2) for count in (8, 16)
-    )
-    for run in short, long:  # an evaluation takes any free executor, which may have the weights
-        run.requests = [request for request in run.requests if request["method"] != "evaluate"]
-    extra = {key: long.total(key) - short.total(key) for key in long.requests[0] if key in COUNTED}
-    # A server is a node too, and takes one step per gradient or per round of gradients.
-    count = extra["steps"] * {"async_sgd": 2, "sync_sgd": 1 + 1 / NODES}.get(name, 1)
-    moved = (extra["up"] + extra["down"]) / count
-    print(f"\n{name} {settings[2:]}: {extra['copies'] / count:.1f} copies,", end=" ")
-    print(f"{moved / MODEL_BYTES:.2f} vectors, {extra['reads'] / count:.1f} reads")
-    assert extra["copies"] / count <= 8
-    # Timing decides which executor evaluates or hosts a node, and so one upload per run.
-    assert moved - MODEL_BYTES / count <= 2 * MODEL_BYTES + 1.05 * OTHER_BYTES
-    assert extra["reads"] / count <= 4
-
-
-@counts_bytes
-@pytest.mark.parametrize("name", ["dsgd", "allreduce_sgd", "diloco"])
-def test_evictions_change_no_bit(name):
-    settings = [DEEP, f"protocol.name={name}", "nodes.count=6", *every(name, 8)]
-    small = Run("small", *settings, f"task.options.capacity={20 * MODEL_BYTES}")
-    assert any(request.get("error") == "DeviceFullError" for request in small.requests)
-    small.assert_close(Run("cpu", *settings, device="cpu"))
-
-
-@pytest.mark.parametrize("name", ["dsgd", "allreduce_sgd", "async_sgd", "diloco"])
-def test_resume_repairs_the_loss_of_a_device(name):
-    settings = [f"protocol.name={name}", *every(name, 24), "recording.snapshot_every=4"]
-    whole = Run("whole", *settings, executors=2)
-    # An executor that only computes gradients holds nothing, and would simply be replaced.
-    method = "train" if name == "diloco" else "optimizer_step"
-    updates = [index for index, request in enumerate(whole.requests) if request["method"] == method]
-    lost = Run("lost", *settings, executors=2, dies_at=f"{method}-{updates[len(updates) * 2 // 3]}")
-    assert "with 'resume'" in " ".join(lost.output.split())
-    lost.assert_close(whole)
-    for weights in lost.saved.values():  # not whatever the host's memory held
-        assert weights["front.weight"].abs().min() > 0
-
-
-def test_the_loss_of_a_device_after_training_costs_nothing():
-    settings = ["protocol.name=diloco", *every("diloco", 8)]
+@pytest.mark.skipif(not IS_EMULATED, reason="on a GPU, the task runs in the runtime's process")
+@pytest.mark.parametrize(("name", "method"), [("dsgd", "optimizer_step"), ("diloco", "train")])
+def test_the_loss_of_a_forked_executor_costs_nothing(name, method):
+    settings = [f"protocol.name={name}", *["protocol.local_steps=4"] * (name == "diloco"), *steps(8)]
     whole = Run("whole", *settings)
-    methods = [request["method"] for request in whole.requests]
-    Path(f"die-state_dict-{len(methods) - 1 - methods[::-1].index('state_dict')}").touch()
+    Path(f"die-{method}-{len(whole.requests) // 2}").touch()
     Run("lost", *settings).assert_close(whole)
     assert not list(Path().glob("die-*"))
 

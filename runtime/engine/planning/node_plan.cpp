@@ -5,9 +5,9 @@
 
 #include "actors/membership/view_graph.hpp"
 #include "actors/node/privacy_config.hpp"
-#include "models/kernels/device/device.hpp"
 #include "models/tensor/parameter_slices.hpp"
 #include "runtime/engine/planning/key_checks.hpp"
+#include "runtime/engine/planning/task_device.hpp"
 
 #include <fmt/format.h>
 
@@ -162,10 +162,8 @@ void override_devices(const scenario& scenario, const source_map& locations,
   for (size_t i = 0; i < overrides.size(); ++i) {
     if (overrides[i].device.empty())
       continue;
-    locations.locate(fmt::format("node[{}].device", i), [&] {
-      nodes[static_cast<size_t>(overrides[i].id)].device
-        = find_device(overrides[i].device);
-    });
+    nodes[static_cast<size_t>(overrides[i].id)].device = plan_device(
+      fmt::format("node[{}].device", i), overrides[i].device, locations);
   }
 }
 

@@ -1,12 +1,20 @@
-// Decides whether the nodes keep their vectors on the GPU of a Python task.
+// Decides on which device the nodes keep their vectors.
 
 #include "runtime/engine/planning/task_device.hpp"
 
+#include "models/kernels/device/device.hpp"
 #include "runtime/engine/planning/node_memory.hpp"
 
 #include <algorithm>
 
 namespace caps {
+
+c10::Device plan_device(const std::string& key, const std::string& name,
+                        const source_map& locations) {
+  if (locations.recorded() && name.starts_with("cuda") && count_gpus() == 0)
+    return at::kCPU;
+  return locations.locate(key, [&] { return find_device(name); });
+}
 
 void follow_task_device(run_plan& plan, const source_map& locations) {
   if (plan.model == nullptr || !plan.model->describe().gpu)

@@ -4,6 +4,11 @@
 
 namespace caps {
 
+/// Resolves the device that `key` names. A stored run of a GPU also opens on a
+/// machine without one, and computes on the CPU there.
+c10::Device plan_device(const std::string& key, const std::string& name,
+                        const source_map& locations);
+
 /// Moves the nodes' vectors to the GPU of a Python task, unless `model.device`
 /// places them or they do not fit. Resolves that key, so that a replay places
 /// them alike.

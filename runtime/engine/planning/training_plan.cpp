@@ -5,7 +5,6 @@
 
 #include "messages/base/checked_arithmetic.hpp"
 #include "models/data/private_data.hpp"
-#include "models/kernels/device/device.hpp"
 #include "models/training/task.hpp"
 #include "runtime/engine/planning/compression_checks.hpp"
 #include "runtime/engine/planning/data_loading.hpp"
@@ -14,6 +13,7 @@
 #include "runtime/engine/planning/objective_bias.hpp"
 #include "runtime/engine/planning/privacy_plan.hpp"
 #include "runtime/engine/planning/step_probe.hpp"
+#include "runtime/engine/planning/task_device.hpp"
 
 #include <fmt/format.h>
 
@@ -198,8 +198,7 @@ training_config make_training(const scenario& scenario, const task_plan& task,
   const auto& start = result.describe_model().start;
   result.start_weights = start.weights;
   result.start_buffers = start.buffers;
-  auto device = locations.locate("model.device",
-                                 [&] { return find_device(scenario.device); });
+  auto device = plan_device("model.device", scenario.device, locations);
   result.options = at::device(device).dtype(task.dtype);
   result.train = task.data.train;
   if (result.train != nullptr)

@@ -43,6 +43,10 @@ def load_task(settings: Settings) -> tuple[Task, list[bytes]]:
         )
     task = function(**json.loads(settings.options))
     _check(task, name)
+    # A stored run of a GPU also opens on a machine without one.
+    is_stored = bool(SOURCES.run_directory)
+    if is_stored and str(task.device).startswith("cuda") and not torch.cuda.is_available():
+        task.device = "cpu"
     return task, source_code(module, root)
 
 
