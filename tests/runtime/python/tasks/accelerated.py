@@ -1,5 +1,6 @@
 """A task on the emulated accelerator, which here has more of the traits of CUDA."""
 
+import threading
 import warnings
 from pathlib import Path
 
@@ -14,12 +15,14 @@ BAD_SAMPLES = (40, 41)
 
 def fail_like_cuda(backend):
     """Returns a function after whose call every wait for the device fails."""
+    failure = threading.Event()
 
     def synchronize():
-        raise RuntimeError("device-side assert triggered")
+        if failure.is_set():
+            raise RuntimeError("device-side assert triggered")
 
-    backend.synchronize = lambda: None
-    return lambda: setattr(backend, "synchronize", synchronize)
+    backend.synchronize = synchronize
+    return failure.set
 
 
 def warn_like_cuda(gradient):
