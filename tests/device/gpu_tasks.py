@@ -21,7 +21,7 @@ def samples(count, *shape):
 
 
 def adamw(**options):
-    return lambda model: torch.optim.AdamW(model.parameters(), **{"lr": 1e-3} | options)
+    return lambda model: torch.optim.AdamW(model.parameters(), **options)
 
 
 def classifier(model, *shape, **fields):
@@ -72,7 +72,10 @@ def fused_channels_last():
 
 def all_on_device():
     torch.set_default_device(DEVICE)
-    optimizer = adamw(lr=torch.tensor(1e-3), capturable=DEVICE == "cuda")
+
+    def optimizer(model):
+        return adamw(lr=torch.tensor(1e-3), capturable=DEVICE == "cuda")(model)
+
     scheduler = torch.optim.lr_scheduler.CosineAnnealingLR
     return classifier(
         convolutions(), 3, 8, 8, device=None, optimizer=optimizer, scheduler=scheduler
