@@ -73,7 +73,7 @@ public:
                      int64_t pass) const override {
     task_wire::batches request{node, pass, {samples.begin(), samples.end()}};
     task_wire::epoch_batches reply;
-    pool_->run("batches", node, {}, [&](python_executor& executor) {
+    pool_->run("batches", node, [&](python_executor& executor) {
       reply = executor.call(request);
     });
     return {std::move(reply.samples), std::move(reply.ends)};

@@ -160,7 +160,11 @@ def test_a_checkpoint_starts_a_run_on_a_named_device():
 @pytest.mark.skipif(not IS_EMULATED, reason="on a GPU, the task runs in the runtime's process")
 @pytest.mark.parametrize(("name", "method"), [("dsgd", "optimizer_step"), ("diloco", "train")])
 def test_the_loss_of_a_forked_executor_costs_nothing(name, method):
-    settings = [f"protocol.name={name}", *["protocol.local_steps=4"] * (name == "diloco"), *steps(8)]
+    settings = [
+        f"protocol.name={name}",
+        *["protocol.local_steps=4"] * (name == "diloco"),
+        *steps(8),
+    ]
     whole = Run("whole", *settings)
     Path(f"die-{method}-{len(whole.requests) // 2}").touch()
     Run("lost", *settings).assert_close(whole)

@@ -10,15 +10,15 @@ from pathlib import Path
 
 import pytest
 import torch
-from caps_runtime._executor.transport.device_memory import DeviceMemory, is_out_of_memory
 from torch import nn
 from torch.nn import functional
 from torch.testing import assert_close
 
 from caps_runtime import Task
+from caps_runtime._executor.devices import is_out_of_memory
 from caps_runtime._executor.errors import TaskError
 from caps_runtime._executor.optimization.optimizers import TaskOptimizer
-from caps_runtime._executor.transport import heap, task_wire
+from caps_runtime._executor.transport import heap
 from caps_runtime._executor.user_code import adaptive_pooling, determinism
 from executor_client import ExecutorClient
 
@@ -108,17 +108,6 @@ def test_a_fused_copy_on_a_device_has_one_pair_of_dtypes(monkeypatch):
 def test_the_allocation_errors_of_libraries_are_recognized(text):
     assert is_out_of_memory(RuntimeError(text))
     assert not is_out_of_memory(RuntimeError("CUDA error: device-side assert triggered"))
-
-
-def test_a_full_device_gets_one_more_attempt_with_an_empty_cache(monkeypatch):
-    calls = []
-    monkeypatch.setattr(torch.cuda, "empty_cache", lambda: calls.append(True))
-    memory = DeviceMemory(heap.Heap(-1), torch.device("cuda"))
-    assert memory.make_room()
-    for _ in range(2):
-        memory.begin_job(task_wire.BeginJob([], [], []))
-    assert len(calls) == 1
-    assert not memory.make_room()
 
 
 def test_the_state_of_a_capturable_optimizer_continues_on_the_cpu():
