@@ -32,6 +32,11 @@ def _added_product(_: Tensor, *factors: Any, **__: Any) -> int:
     return _product(*factors)
 
 
+def _grouped_product(left: Tensor, right: Tensor, *_: Any, **__: Any) -> int:
+    """Returns the FLOPs of one product per group. The groups divide a factor that is a matrix."""
+    return _product(left if right.dim() == 3 or left.dim() == 2 else left[0], right)
+
+
 def _filter(input: Tensor, weight: Tensor, output: Tensor, is_transposed: bool) -> int:
     """Returns the FLOPs of a convolution's forward pass.
 
@@ -56,6 +61,19 @@ def _recurrent(
     input: Tensor, input_weight: Tensor, state_weight: Tensor, *_: Any, **__: Any
 ) -> int:
     return 2 * input.shape[:-1].numel() * (input_weight.numel() + state_weight.numel())
+
+
+def _cudnn_recurrent(
+    input: Tensor, mode: int, hidden: int, projected: int, layers: int, is_bidirectional: bool
+) -> int:
+    """Returns the FLOPs of all layers. The weights do not tell them, since autocast flattens those.
+
+    The modes are ReLU, tanh, LSTM and GRU. `projected` is 0 for a network without projections.
+    """
+    gates, state, directions = (1, 1, 4, 3)[mode], projected or hidden, 1 + is_bidirectional
+    inputs = input.shape[-1] + (layers - 1) * directions * state
+    weights = hidden * (gates * (inputs + layers * state) + layers * projected)
+    return 2 * input.shape[:-1].numel() * directions * weights
 
 
 def _attention_layer(query: Tensor, key: Tensor, value: Tensor, *_: Any, **__: Any) -> int:
@@ -86,7 +104,8 @@ _FUSED_ATTENTION = (
     "_scaled_dot_product_flash_attention_for_cpu",
 )
 _FORMULAS: dict[str, Formula] = {
-    **dict.fromkeys(("mm", "bmm", "mv", "dot", "_int_mm", "_scaled_mm"), _product),
+    **dict.fromkeys(("mm", "bmm", "mv", "dot", "_int_mm", "_scaled_mm", "_scaled_mm_v2"), _product),
+    "_grouped_mm": _grouped_product,
     **dict.fromkeys(("addmm", "addmm_", "addmv", "addmv_"), _added_product),
     **dict.fromkeys(("addbmm", "addbmm_", "baddbmm", "baddbmm_"), _added_product),
     **dict.fromkeys(("convolution", "_convolution"), _convolution),
@@ -97,4 +116,8 @@ _FORMULAS: dict[str, Formula] = {
     **{f"{name}_backward": _attention_backward for name in _FUSED_ATTENTION},
     "mkldnn_rnn_layer": _recurrent,
     "mkldnn_rnn_layer_backward": lambda *arguments, **_: 2 * _recurrent(*arguments),
+    "_cudnn_rnn": lambda input, *rest, **_: _cudnn_recurrent(input, *rest[5:9], rest[12]),
+    "_cudnn_rnn_backward": (
+        lambda input, *rest, **_: 2 * _cudnn_recurrent(input, *rest[9:13], rest[16])
+    ),
 }

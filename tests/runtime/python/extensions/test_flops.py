@@ -5,6 +5,7 @@ import torch
 from pytest import approx
 from torch.nn import functional
 
+from caps_runtime._launch.flops import formulas
 from caps_runtime._target_flops import FlopCounter, flops_per_token
 
 
@@ -69,6 +70,37 @@ def test_fused_layers_cost_their_products():
     forward, backward = count(lambda: lstm(tokens)[0])
     assert forward == 2 * 100 * 2 * 4 * 5 * (8 + 5)
     assert backward == approx(2 * forward, rel=0.01)  # the initial state needs no gradient
+
+
+@pytest.mark.parametrize(
+    "layer",
+    [
+        torch.nn.RNN(3, 5),
+        torch.nn.GRU(3, 5, num_layers=3, bidirectional=True),
+        torch.nn.LSTM(3, 5, num_layers=2, bidirectional=True, proj_size=4),
+    ],
+)
+def test_cudnn_multiplies_each_token_by_each_weight(layer):
+    mode = ["RNN_RELU", "RNN_TANH", "LSTM", "GRU"].index(layer.mode)
+    known = vars(layer) | {"input": torch.ones(7, 2, 3), "mode": mode}
+    weights = sum(weight.numel() for weight in layer.parameters() if weight.dim() == 2)
+    for name, passes in {"_cudnn_rnn": 1, "_cudnn_rnn_backward": 2}.items():
+        parameters = getattr(torch.ops.aten, name).default._schema.arguments
+        arguments = [known.get(parameter.name) for parameter in parameters]
+        assert formulas()[name](*arguments, out_val=None) == passes * 2 * 14 * weights
+
+
+@pytest.mark.parametrize(
+    ("left", "right", "products"),
+    [
+        ((2, 3), (3, 5), 1),
+        ((2, 3), (7, 3, 5), 1),
+        ((7, 2, 3), (3, 5), 1),
+        ((7, 2, 3), (7, 3, 5), 7),
+    ],
+)
+def test_groups_divide_the_matrix_of_a_grouped_product(left, right, products):
+    assert formulas()["_grouped_mm"](*ones(left, right)) == products * 2 * 2 * 3 * 5
 
 
 @pytest.mark.parametrize(
