@@ -75,7 +75,8 @@ set(patch_files
   compiler.py cuda.py cuda_autocast.py cuda_random.py cuda_tensors.py
   distributed.py entropy.py
   failures.py files.py flower_messages.py flower_results.py flower_server.py
-  flower_simulation.py futures.py hooks.py operators.py processes.py
+  flower_simulation.py fused_layers.py futures.py gpu_timing.py hooks.py
+  operators.py processes.py real_kernels.py real_random.py
   refused_packages.py seeds.py threads.py training.py)
 list(TRANSFORM patch_files PREPEND patches/)
 set(launch_files ${patch_files}

@@ -44,6 +44,11 @@ def caller(skipped: Collection[str] = ()) -> FrameType | None:
     return frame
 
 
+def is_called_by_pytorch() -> bool:
+    """Whether the patched function was called by PyTorch or Triton, and not by the program."""
+    return package_of(caller(("contextlib",))) in ("torch", "triton")
+
+
 def is_user_code(frame: FrameType | None) -> bool:
     """Whether the frame is in one of the user's own files, and not in an installed package."""
     if frame is None or package_of(frame) == OWN_PACKAGE:

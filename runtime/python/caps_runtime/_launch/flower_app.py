@@ -27,6 +27,7 @@ from .._executor.errors import TaskError
 from .._executor.transport.program_wire import Settings
 from .._executor.transport.tensors import raw_bytes
 from .._executor.user_code.sources import SOURCES
+from .gpus import environment_without_assignment
 
 RUN_ID = 1
 #: Flower's node id of client 0. Flower reserves the lower ids.
@@ -71,7 +72,7 @@ class ScriptClientApp:
                 f"a script needs cloudpickle; run `{sys.executable} -m pip install cloudpickle`"
             ) from None
         # The script may have changed what the import of the app's modules depends on.
-        process = os.getcwd(), sys.path, sys.argv, dict(os.environ)
+        process = os.getcwd(), sys.path, sys.argv, environment_without_assignment()
         return _bytes_to_tensor(pickle.dumps((process, cloudpickle.dumps(self))))
 
     @staticmethod

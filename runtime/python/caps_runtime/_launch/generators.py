@@ -38,6 +38,7 @@ def _of_torch(generator: torch.Generator, mask: int = 0) -> Generator:
     )
 
 
+#: With real GPUs, `patches.real_random` replaces "gpu".
 GENERATORS = {
     "random": Generator(random.seed, random.getstate, random.setstate),
     "numpy": Generator(np.random.seed, np.random.get_state, np.random.set_state),

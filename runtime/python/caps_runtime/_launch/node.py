@@ -18,6 +18,7 @@ from .._executor.transport import program_wire as wire
 from .._executor.transport.channel import Channel
 from .callers import THREAD_MODULES, caller, is_program_code, source_line
 from .file_use import FileUse
+from .gpus import wait_for_kernels
 from .link import Link
 from .scheduler import Scheduler, Wait
 from .watchdog import Watchdog
@@ -217,7 +218,10 @@ class Node:
             # own, and must not queue for the device.
             is_main = self.scheduler.running is threading.main_thread()
             uses_device = is_main or self.meter.thread.has_trained
-            return wire.Workload(0, 0, cpu_seconds=self._cpu.restart()) if uses_device else None
+            if not uses_device:
+                return None
+            wait_for_kernels()  # CUDA waits actively, so this adds their time
+            return wire.Workload(0, 0, cpu_seconds=self._cpu.restart())
         steps, flops = self.meter.take()
         return wire.Workload(steps, flops, cpu_seconds=0) if steps or flops else None
 

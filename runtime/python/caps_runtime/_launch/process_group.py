@@ -48,7 +48,7 @@ class ProcessGroup(_Backend):
     Each call becomes one operation of the node, which has three parts. The `slots` are the tensors
     to send, by name. The algorithm is the runtime's ring all-reduce, or a list of sends and
     receives from `schedules`. The function `finish` copies the received slots into the output
-    tensors.
+    tensors. Received slots are on the host, and so all reductions are computed there.
 
     PyTorch fixes the names of the methods and their arguments. Most lists have one entry per device
     of the rank, and only one device is supported.
@@ -61,16 +61,18 @@ class ProcessGroup(_Backend):
         rank: int,
         number: int,
         backend: str = "gloo",
+        device_type: str = "cpu",
     ) -> None:
         """Creates this rank's member of the group whose global ranks are `nodes`.
 
         `number` tells apart groups with the same ranks. `backend` is the backend to imitate:
-        "gloo", "nccl" or "mpi".
+        "gloo", "nccl" or "mpi". `device_type` tells PyTorch where to put the tensors that it
+        creates for this group, as for a checkpoint. The group accepts tensors of any device.
         """
         super().__init__(rank, len(nodes))
         self._pending, self._nodes, self._rank, self._size = pending, list(nodes), rank, len(nodes)
         self._key = _key(self._nodes, number)
-        self._imitated = backend
+        self._imitated, self._device_type = backend, device_type
         self._collectives = 0
 
     # -- reductions
@@ -109,7 +111,7 @@ class ProcessGroup(_Backend):
             algorithm, slots = wire.Ring(rank, size, before, after, op), {"sum": term}
         else:  # rarely more than a few numbers
             algorithm = self._schedule(schedules.all_gather(rank, size))
-            slots = {str(rank): _bytes(term.clone())}
+            slots = {str(rank): _host_copy(_bytes(term))}
 
         def finish(received: dict[str, Tensor]) -> list[Tensor]:
             terms = [received["sum"]] if "sum" in slots else self._by_rank(slots | received)
@@ -138,7 +140,10 @@ class ProcessGroup(_Backend):
 
     def _combine(self, terms: list[Tensor], dtype: torch.dtype, op: str) -> Tensor:
         total = functools.reduce(_REDUCTIONS[op], (term.view(dtype) for term in terms))
-        return total / self._size if op == "AVG" else total
+        if op != "AVG":
+            return total
+        is_integer = not (dtype.is_floating_point or dtype.is_complex)
+        return total.div(self._size, rounding_mode="trunc" if is_integer else None)
 
     # -- other collectives
 
@@ -233,7 +238,7 @@ class ProcessGroup(_Backend):
     ) -> Work:
         """Sends input i to rank i. `finish` gets the bytes from each rank."""
         slots = {f"to {i}": _bytes(part) for i, part in enumerate(inputs)}
-        own = {str(self._rank): slots.pop(f"to {self._rank}").clone()}
+        own = {str(self._rank): _host_copy(slots.pop(f"to {self._rank}"))}
         schedule = self._schedule(schedules.all_to_all(self._rank, self._size))
         return self._collective(
             kind,
@@ -340,7 +345,7 @@ class ProcessGroup(_Backend):
 
     @property
     def _device_types(self) -> list[torch.device]:
-        return [torch.device("cpu")]
+        return [torch.device(self._device_type)]
 
     def _get_backend(self, device: torch.device) -> Any:
         return SimpleNamespace(supports_coalescing=False, supports_splitting=False)
@@ -349,6 +354,8 @@ class ProcessGroup(_Backend):
         pass
 
     _set_sequence_number_for_group = _start_coalescing = _end_coalescing = _ignore
+    # A group has no timeout, because the runtime detects deadlocks.
+    set_timeout = _add_ephemeral_timeout = _ignore
 
     # -- operations
 
@@ -427,6 +434,10 @@ def _flat(tensor: Tensor) -> Tensor:
 def _bytes(tensor: Tensor) -> Tensor:
     flat = _flat(tensor)
     return flat.as_strided(flat.shape, (1,)).view(torch.uint8)  # one element has any stride
+
+
+def _host_copy(tensor: Tensor) -> Tensor:
+    return tensor.to("cpu", copy=True)
 
 
 def _assign(output: Tensor, data: Tensor) -> Tensor:

@@ -16,6 +16,7 @@ import torch
 from torch._C._distributed_c10d import Work as WorkBase
 
 from .._executor.transport import program_wire as wire
+from .gpus import wait_for_kernels
 from .node import POLL_SECONDS, Background, Node
 
 
@@ -25,6 +26,9 @@ class Work(WorkBase):
     The output tensors are written once the operation has completed. The callbacks of its future run
     later, when the program waits, polls or is idle. This way, DDP's hooks start their collectives
     in the same order on all ranks.
+
+    Both happen on whichever CUDA stream is current then. To order them with the stream that started
+    the operation and the one that waits for it, we wait for all kernels before and after.
     """
 
     def __init__(
@@ -50,14 +54,17 @@ class Work(WorkBase):
 
     def write_outputs(self, result: wire.OperationResult) -> None:
         self._pending.note_sizes(result.tensors)
+        wait_for_kernels()
         with torch.inference_mode(self._is_inference), torch.no_grad():
             self._outputs = self._write(result)
+        wait_for_kernels()
         self.source = result.source
         del self._write
 
     def run_callbacks(self) -> None:
         if self.future is not None:
             self.future.set_result(self._outputs)
+            wait_for_kernels()
 
     def wait(self, timeout: timedelta | None = None) -> bool:
         seconds = timeout.total_seconds() if timeout else None  # zero means none

@@ -61,6 +61,23 @@ def test_weights_agree_with_gloo(sandbox, command, ranks, tolerance):
         torch.testing.assert_close(*weights, rtol=0, atol=tolerance)
 
 
+def test_groups_split_into_ranks_of_their_parent(sandbox):
+    source = """
+        from datetime import timedelta
+        if hasattr(dist, "set_timeout"):
+            dist.set_timeout(timedelta(minutes=1))
+        parent = dist.new_group([1, 2, 3], backend="nccl")
+        if rank:
+            part = dist.split_group(parent, [[0, 2]])
+            if rank != 2:
+                assert dist.get_backend_config(part) == "cuda:nccl"
+                dist.all_reduce(total := torch.tensor(rank), group=part)
+                print("=", total.item())
+        print("=", dist.split_group(split_ranks=[[0], [1, 2, 3]]).size())
+    """
+    assert printed(launch_code(sandbox, source, "nodes.count=4")) == [1, 3, 3, 3, 4, 4]
+
+
 def test_the_seed_determines_a_script_that_sets_none(sandbox):
     source = """
         import random, numpy
@@ -345,6 +362,7 @@ def test_replay_and_fork_repeat_the_run(sandbox, compute):
         ("1 / (rank - 1)\ndist.barrier()", 1, ["rank 1: .*ZeroDivisionError", "script.py.*line 3"]),
         ("sys.exit(rank // 2 * 7)", 1, [r"rank 2: .*sys.exit\(7\)"]),
         ("rank and os.kill(os.getpid(), 9)", 1, ["rank 1: .*signal"]),
+        ("dist.split_group(split_ranks=[[0, 1], [1]])", 1, ["different ranks below 3"]),
         ("dist.all_reduce(torch.eye(2).to_sparse())", 1, ["does not support sparse tensors"]),
         ("dist.recv(torch.ones(2), 0) if rank else dist.send(torch.ones(3), 1)", 1, ["12 bytes"]),
     ],

@@ -1,9 +1,11 @@
 """`launch` on the idioms of real scripts: their use of GPUs, processes, threads and clocks."""
 
+import json
 import multiprocessing
 import re
 import subprocess
 import sys
+from pathlib import Path
 
 import pytest
 import torch
@@ -14,6 +16,7 @@ from launching import SLOW, launch, launch_code, printed, summary, warnings
 IMPORTS = "import os, sys, time, torch, torch.distributed as dist\n\n"
 ALONE = "nodes.count=1"
 THREAD = "import threading as t; "
+DEVICE_TESTS = Path(__file__).resolve().parents[3] / "device"
 long = pytest.mark.long
 
 
@@ -224,6 +227,58 @@ def test_cuda_is_emulated(sandbox):
     output = launch(sandbox, "--emulate-cuda scripts/needs_cuda.py", "host=[{nodes=[0,1,2]}]")
     assert printed(output) == approx([30] * 3, abs=0.1)
     assert "CUDA" not in warnings(sandbox)
+
+
+@pytest.mark.parametrize(
+    "group", ["streams", "collectives", "ddp", "sharded", "recurrent", "attention", "unseeded"]
+)
+@pytest.mark.matrix(4)
+def test_the_cases_for_a_real_gpu_pass_on_the_emulated_one(sandbox, group):
+    script = DEVICE_TESTS / "launched_cases.py"
+    launch(sandbox, f"--emulate-cuda {script} {group} .", "nodes.count=2", "link.latency=1ms")
+    results = json.loads((sandbox.path / "1.json").read_text())
+    assert results and not [result["error"] for result in results.values() if "error" in result]
+
+
+def test_reductions_accept_the_tensors_of_a_device(sandbox):
+    source = f"""
+        sys.path.append({str(DEVICE_TESTS)!r})
+        import emulated_accelerator
+        terms = torch.arange(3.0).to("emulated")
+        group = dist.new_group(backend="nccl")
+        dist.reduce_scatter_tensor(part := terms[:1] + 0, terms, group=group)
+        dist.all_reduce(flags := terms == rank, dist.ReduceOp.MAX)
+        assert flags.cpu().all()
+        print("=", part.cpu().item())
+    """
+    assert printed(launch_code(sandbox, source)) == [0, 3, 6]
+
+
+def test_real_gpus_get_their_seeds_when_cuda_starts(sandbox):
+    source = """
+        import types
+        torch.cuda.default_generators = [types.SimpleNamespace(manual_seed=lambda x: print("=", x))]
+        torch.cuda.random.device_count = lambda: 1
+        for call, _ in filter(None, torch.cuda._lazy_seed_tracker.get_calls()):
+            call()
+    """
+    sandbox.environment["PYTHONPATH"] = str(DEVICE_TESTS / "pretend_cuda")
+    first, again = (printed(launch_code(sandbox, source)) for _ in range(2))
+    assert first == again and len(set(first)) == 3
+
+
+def test_sync_batch_norm_has_the_collectives_of_a_gpu(sandbox):
+    source = """
+        layer = torch.nn.SyncBatchNorm(125_000).cuda()
+        output = layer(torch.randn(2, 125_000, device="cuda", requires_grad=True))
+        print("=", time.monotonic())
+        output.sum().backward()
+        print("=", time.monotonic())
+    """
+    settings = "nodes.count=2", "link={bandwidth='8Mbit/s', latency='1s'}"
+    # Each pass sends two floats per channel: an all-gather in one hop, and an all-reduce in two.
+    output = launch_code(sandbox, source, *settings, flags="--emulate-cuda")
+    assert printed(output) == approx([2, 2, 5, 5], rel=0.02)
 
 
 def test_autocast_sends_activations_in_16_bits(sandbox):
@@ -554,6 +609,21 @@ def test_fused_attention_costs_its_products(sandbox):
     output = launch_code(sandbox, source, ALONE, "compute={peak_tflops=1e-12, mfu=1}")
     # Attention has two products in the forward pass and five in the backward pass.
     assert printed(output) == approx([7 * 2 * (2 * 16 * 16 * 8)])
+
+
+def test_composed_layers_on_a_gpu_cost_as_much_as_fused_ones(sandbox):
+    source = """
+        constant = torch.ones(1, 2, 16, 8).cuda()
+        x = constant.clone().requires_grad_()
+        gru, attend = torch.nn.GRU(8, 5).cuda(), torch.nn.functional.scaled_dot_product_attention
+        for layer in lambda: gru(constant[0]), lambda: attend(x, constant, x, dropout_p=0.5):
+            start = time.time()
+            sum(output.sum() for output in layer()).backward()
+            print("=", time.time() - start)
+    """
+    settings = ALONE, "compute={peak_tflops=1e-12, mfu=1}"
+    output = launch_code(sandbox, source, *settings, flags="--emulate-cuda")
+    assert printed(output) == approx([3 * 2 * 32 * 3 * 5 * (8 + 5), 7 * 2 * (2 * 16 * 16 * 8)])
 
 
 @long

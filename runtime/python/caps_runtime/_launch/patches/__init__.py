@@ -8,7 +8,10 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
+import torch
+
 from ..._executor.transport.program_wire import Settings
+from ..gpus import has_real_gpus
 from ..node import Node
 from ..work_meter import WorkMeter
 from . import (
@@ -19,7 +22,10 @@ from . import (
     entropy,
     failures,
     files,
+    gpu_timing,
     operators,
+    real_kernels,
+    real_random,
     threads,
     training,
 )
@@ -45,6 +51,11 @@ def install_machine(settings: Settings, warn: Callable[[str], None], gpus: int) 
     entropy.install(warn)
     if settings.emulate_cuda:
         cuda.install(gpus, warn)
+        gpu_timing.install(cuda.Event, cuda.Stream)
+    elif has_real_gpus():
+        gpu_timing.install(torch.cuda.Event, torch.cuda.Stream)
+        real_kernels.install(warn)
+        real_random.install()
 
 
 def install_meter(meter: WorkMeter, settings: Settings, is_simulated: Callable[[], bool]) -> None:
@@ -54,4 +65,4 @@ def install_meter(meter: WorkMeter, settings: Settings, is_simulated: Callable[[
     """
     training.install(meter, is_simulated)
     if not settings.measure:
-        operators.install(meter, is_simulated)
+        operators.install(meter, is_simulated, settings.emulate_cuda)

@@ -12,7 +12,6 @@ import contextlib
 import functools
 import inspect
 import sys
-import time
 import warnings
 from collections.abc import Callable
 from types import SimpleNamespace
@@ -21,7 +20,7 @@ from typing import Any
 import torch
 import torch.distributed as dist
 
-from ..callers import caller, package_of
+from ..callers import caller, is_called_by_pytorch, package_of
 from ..generators import GPU
 from ..locations import Locations
 from ..sync_batch_norm import sync_batch_norm
@@ -43,27 +42,21 @@ _ZERO = "max_memory_allocated max_memory_reserved memory_allocated memory_reserv
 
 
 class Event:
-    """Replaces `torch.cuda.Event`, and measures simulated time.
+    """Replaces `torch.cuda.Event`. `gpu_timing` adds the simulated time.
 
     All emulated work is synchronous, so an event is complete as soon as it is recorded.
     """
 
     def __init__(self, *_: Any, **__: Any) -> None:
-        self._seconds: float | None = None
-
-    def record(self, stream: Any = None) -> None:
-        self._seconds = time.perf_counter()
+        pass
 
     def elapsed_time(self, end_event: Event) -> float:
-        """Returns the simulated milliseconds from this event to `end_event`."""
-        if self._seconds is None or end_event._seconds is None:
-            raise RuntimeError("both events must be recorded before calculating elapsed time")
-        return 1000 * (end_event._seconds - self._seconds)
+        raise RuntimeError("both events must be recorded before calculating elapsed time")
 
     def query(self, *_: Any, **__: Any) -> bool:
         return True
 
-    synchronize = wait = query
+    record = synchronize = wait = query
 
 
 class Stream(contextlib.nullcontext):
@@ -75,8 +68,7 @@ class Stream(contextlib.nullcontext):
         super().__init__(self)
 
     def record_event(self, event: Event | None = None) -> Event:
-        (event := event or Event()).record()
-        return event
+        return event or Event()
 
     query = synchronize = wait_event = wait_stream = Event.query
 
@@ -110,8 +102,8 @@ def present(name: str, emulated: Function, internal: Function | None = None) -> 
     """
 
     def call(original: Function, /, *arguments: Any, **options: Any) -> Any:
-        is_internal = package_of(caller(("contextlib",))) in ("torch", "triton")
-        return ((internal or original) if is_internal else emulated)(*arguments, **options)
+        function = (internal or original) if is_called_by_pytorch() else emulated
+        return function(*arguments, **options)
 
     for owner in (torch.cuda, torch.accelerator):
         if isinstance(original := getattr(owner, name, None), type):
@@ -157,13 +149,14 @@ def _present_machine(gpus: int) -> None:
 def _present_streams() -> None:
     default = Stream()
 
-    def refuse_graphs(*_: Any, **__: Any) -> None:
-        raise NotImplementedError("--emulate-cuda does not support CUDA graphs")
+    def skip(original: Function, /, *arguments: Any, **options: Any) -> Any:
+        return original(*arguments, **options) if is_called_by_pytorch() else True
 
+    for name in ("query", "record", "synchronize", "wait"):
+        PYTORCH.wrap(torch.Event, name, skip)
     present("Event", Event)
     present("Stream", Stream)
     torch.cuda.Stream.priority_range = _constant((0, -1))  # type: ignore[method-assign]
-    present("CUDAGraph", refuse_graphs)
     for name in ("current_stream", "default_stream"):
         present(name, _constant(default))
     for name in ("stream", "device", "device_index", "device_of"):

@@ -43,8 +43,9 @@ def install(warn: Callable[[str], None]) -> None:
 
     PYTHON.wrap(os, "urandom", draw)
     PYTHON.wrap(random, "_urandom", draw)
-    for owner in (torch, torch.random, torch._C.Generator):
+    for owner in (torch, torch.random, torch.cuda, torch._C.Generator):
         PYTORCH.wrap(owner, "seed", draw)
+    PYTORCH.wrap(torch.cuda, "seed_all", draw)
     # A new generator draws entropy even if it gets a seed next, so a warning would be wrong.
     PYTHON.wrap(random.Random, "seed", seed)
     PYTHON.replace(random, "seed", PYTHON.require(random, "_inst").seed)

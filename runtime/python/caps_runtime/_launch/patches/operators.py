@@ -18,6 +18,7 @@ import torch
 
 from ..flops import Formula, formulas
 from ..work_meter import WorkMeter
+from .fused_layers import FusedLayers
 from .hooks import PYTORCH, Function
 
 _C = torch._C
@@ -31,15 +32,21 @@ class _Nesting(threading.local):
     is_in_operator = False
 
 
-def install(meter: WorkMeter, is_simulated: Callable[[], bool]) -> None:
+def install(meter: WorkMeter, is_simulated: Callable[[], bool], emulates_cuda: bool) -> None:
     """Reports to `meter` the operators of the threads for which `is_simulated` holds."""
-    nesting = _Nesting()
+    nesting, layers = _Nesting(), FusedLayers()
     later = PYTORCH.require(_C, "_dispatch_keyset_full_after")(_C.DispatchKey.BackendSelect)
 
     def kernel(
-        execute: Function, formula: Formula, keys: Any, /, *arguments: Any, **options: Any
+        execute: Function,
+        name: str,
+        formula: Formula,
+        keys: Any,
+        /,
+        *arguments: Any,
+        **options: Any,
     ) -> Any:
-        tensors = [argument for argument in arguments if isinstance(argument, torch.Tensor)]
+        tensors = _tensors_in(arguments)
         # Meta tensors compute nothing, and the formulas do not apply to nested tensors.
         if (
             nesting.is_in_operator
@@ -56,20 +63,36 @@ def install(meter: WorkMeter, is_simulated: Callable[[], bool]) -> None:
             options.pop("out", None)
             flops = formula(*arguments, **options, out_val=result) * _density(tensors)
             meter.count(flops, _records_gradients(tensors, meter))
+            layers.note_operator(name, flops, tensors)
         else:
             meter.warn("a thread outside the simulation computed, which took no simulated time")
         return result
+
+    def count_in_backward(flops: float) -> None:
+        if is_simulated():
+            meter.count(flops, records_gradients=False)
 
     _libraries.append(library := PYTORCH.require(torch.library, "Library")("aten", "IMPL"))
     for name, formula in formulas().items():
         packet = getattr(torch.ops.aten, name)
         for overload in (
             getattr(packet, variant)
-            for variant in ("default", "out")
+            for variant in ("default", "out", "dtype", "dtype_out")
             if variant in packet.overloads()
         ):
-            counted = functools.partial(kernel, overload.redispatch, formula)
+            counted = functools.partial(kernel, overload.redispatch, name, formula)
             library.impl(overload, counted, "BackendSelect", with_keyset=True)
+    layers.install(library, "AutogradCPU" if emulates_cuda else "AutogradCUDA", count_in_backward)
+
+
+def _tensors_in(arguments: tuple[Any, ...]) -> list[torch.Tensor]:
+    """Includes those in lists, as which cuDNN takes the weights of a recurrent layer."""
+    return [
+        item
+        for argument in arguments
+        for item in (argument if type(argument) is list else (argument,))
+        if isinstance(item, torch.Tensor)
+    ]
 
 
 def _density(tensors: list[torch.Tensor]) -> float:

@@ -22,6 +22,7 @@ def install(meter: WorkMeter, is_simulated: Callable[[], bool]) -> None:
     observed: set[type] = set()
 
     def backward(original: Function, /, *arguments: Any, **options: Any) -> Any:
+        _keep_backward_in_thread()
         if not is_simulated():
             meter.warn("a thread outside the simulation computed, which took no simulated time")
         if not is_simulated() or meter.thread.is_in_backward:
@@ -60,7 +61,14 @@ def install(meter: WorkMeter, is_simulated: Callable[[], bool]) -> None:
         PYTORCH.wrap(torch.optim.Optimizer, name, create)
     for owner in (torch.optim.Optimizer, torch.nn.Module):
         PYTORCH.wrap(owner, "zero_grad", followed_by(meter.discard_gradients))
-    # Autograd would run a GPU's backward pass in a thread of its own, outside the simulation.
+    _keep_backward_in_thread()
+
+
+def _keep_backward_in_thread() -> None:
+    """Autograd would run a GPU's backward pass in a thread of its own, outside the simulation.
+
+    The setting applies only to the calling thread.
+    """
     torch.autograd.set_multithreading_enabled(False)
 
 

@@ -6,7 +6,7 @@ import torch.distributed as dist
 dist.init_process_group("gloo")
 rank, size = dist.get_rank(), dist.get_world_size()
 ranks = range(size)
-assert dist.get_backend() == "gloo"
+assert dist.get_backend() == "gloo" and "cpu:gloo" in dist.get_backend_config()
 
 
 def values(of, shape=(2, 3), dtype=torch.float32):
@@ -35,6 +35,8 @@ for op, expected in {
     check(tensor, expected)
 dist.all_reduce(tensor := torch.tensor([1 << rank]), dist.ReduceOp.BOR)
 assert tensor == 2**size - 1
+dist.all_reduce(tensor := values(rank, dtype=torch.int32), dist.ReduceOp.AVG)
+check(tensor, everyone.mean(0).int())
 dist.all_reduce(tensor := torch.tensor([rank == 0, False]))
 assert tensor.tolist() == [True, False]
 dist.all_reduce(tensor := values(rank).t())
