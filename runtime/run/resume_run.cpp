@@ -3,6 +3,7 @@
 
 #include "runtime/run/resume_run.hpp"
 
+#include "models/nets/numerics_revision.hpp"
 #include "runtime/cluster/control/launch.hpp"
 #include "runtime/cluster/hosts/cluster_head.hpp"
 #include "runtime/engine/planning/node_data.hpp"
@@ -259,8 +260,10 @@ exit_code resume_run(const resume_options& options,
     if (!options.quiet && !describe_nondeterminism(file)) // has its own warning
       print_diagnostic("warning: {}: {}\n", file.path().string(), *reason);
   }
-  // Another LibTorch rounds differently too; selecting the kernels has warned.
-  if (file.meta("version") != version_text() && !on_real_clock)
+  // So do those of another program or LibTorch, of which there was a warning.
+  if (!on_real_clock
+      && (file.meta("version") != version_text()
+          || file.meta("numerics") != numerics_revision))
     last = from ? from->position : 0;
   auto spec = fork_spec(file, plan, last, settings.from);
   if (!on_real_clock)
