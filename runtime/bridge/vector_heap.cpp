@@ -40,7 +40,11 @@ void vector_heap::copy(const at::Tensor& target, const at::Tensor& source) {
     throw error(fmt::format("cannot copy {} elements to a vector of {}",
                             source.numel(), target.numel()));
   count_copy(target.nbytes());
-  copy_range(source, 0, target, 0, source.numel());
+  if (target.is_cpu() && source.is_cpu())
+    return copy_range(source, 0, target, 0, source.numel());
+  // The result of a pending step is already the node's. Advancing its version
+  // would look like a protocol's write; see `in_place_guard`.
+  target.variable_data().copy_(source);
 }
 
 shared_vector device_heap::empty(int64_t numel, at::ScalarType dtype) {

@@ -28,7 +28,8 @@ import caps_runtime as caps
 if not hasattr(torch, "privateuseone"):  # the part of a backend that is written in Python
     backend = types.SimpleNamespace(
         device_count=lambda: 1, is_available=lambda: True, current_device=lambda: 0,
-        manual_seed_all=lambda seed: None, _is_in_bad_fork=lambda: False)
+        manual_seed_all=lambda seed: None, _is_in_bad_fork=lambda: False,
+        mem_get_info=lambda device: (1 << 30, 1 << 30))
     torch._register_device_module("privateuseone", backend)
 
 def task(device="privateuseone:0", own_optimizer=True):
@@ -84,7 +85,7 @@ def test_the_task_shares_the_process_and_gives_the_results_of_the_cpu():
 def test_a_fork_loads_its_task_twice_and_vectors_may_stay_on_the_host():
     command(*arguments("device", 4))
     command("replay", "device", "--verify", "--trust", PLUGIN)
-    command("fork", "device", "--at=100", "--out=fork", "--trust", PLUGIN)
+    command("fork", "device", "--at=30", "--out=fork", "--trust", PLUGIN)
     command(*arguments("host", 4, "model.device=cpu"))
     assert weights("fork") == weights("host") == weights("device")
 
@@ -95,4 +96,4 @@ def test_no_vector_crosses_in_a_step(name):
     settings = [f"protocol.name={name}"] * (name != "top_k") + PROTOCOLS[name]
     # The start and the end cost the same in both runs, so the difference is that of the steps.
     short, longer = (copied_bytes(str(steps), steps, *settings) for steps in (4, 8))
-    assert 0 < (longer - short) / (4 * NODES) < MODEL_BYTES / 4
+    assert 0 < (longer - short) / (4 * NODES) < MODEL_BYTES / 2

@@ -94,12 +94,11 @@ def peak_bytes(device: torch.device) -> int:
 
 def count_and_free_bytes(device: torch.device) -> tuple[int, int]:
     """Returns how many such devices there are, and the free memory of this one; 0 if unknown."""
-    backend = _backend(device.type) if device.type != "cpu" else None
+    backend: Any = _backend(device.type) if device.type != "cpu" else None
     count = backend.device_count() if hasattr(backend, "device_count") else 0
-    if device.type != "cuda":
-        return count, 0
-    free, total = torch.cuda.mem_get_info(device)
-    return count, min(free, int(total * torch.cuda.get_per_process_memory_fraction(device)))
+    free, total = backend.mem_get_info(device) if hasattr(backend, "mem_get_info") else (0, 0)
+    share = torch.cuda.get_per_process_memory_fraction(device) if device.type == "cuda" else 1
+    return count, min(free, int(total * share))
 
 
 def is_out_of_memory(error: BaseException) -> bool:
