@@ -42,7 +42,6 @@ find_package(nlohmann_json REQUIRED)
 find_package(OpenSSL 3.0 REQUIRED)
 find_package(SQLite3 3.37 REQUIRED) # strict tables
 find_package(SQLiteCpp REQUIRED)
-find_package(Protobuf CONFIG REQUIRED)
 
 # caps_import(name header [find_path options]): the target caps::name for a
 # library without a CMake package.

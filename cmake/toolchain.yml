@@ -36,8 +36,7 @@ dependencies:
   - sqlite=3.53.4=hbc0de68_0 # without ICU
   - sqlitecpp=3.3
   - zstd=1.5
-  # TensorBoard event files, and live metrics.
-  - libprotobuf-static=6.33
+  # Live metrics.
   - prometheus-cpp=1.3
   # Tests and benchmarks.
   - benchmark=1.9

@@ -8,7 +8,7 @@ caps_library(recording OPTIMIZE -O1 PRECOMPILE
 caps_library(cluster OPTIMIZE -Og PRECOMPILE
   LINK caps::recording CAF::io OpenSSL::SSL)
 caps_library(reporting OPTIMIZE -Og PRECOMPILE
-  LINK caps::cluster caps::event_messages caps::prometheus-cpp-core)
+  LINK caps::cluster caps::prometheus-cpp-core)
 caps_library(runtime OPTIMIZE -Og PRECOMPILE # run, experiments and cli
   LINK caps::reporting CLI11::CLI11 CURL::libcurl)
 foreach(module os scenario bridge engine recording cluster reporting run experiments cli)

@@ -65,8 +65,6 @@ caps_sources(reporting GROUP viewer
   viewer/viewer.cpp
   viewer/web_server.cpp)
 
-add_subdirectory(tensorboard)
-
 # The viewer's bundle is embedded in the program; see
 # runtime/docs/how_to/viewer.md.
 set(page ${CMAKE_CURRENT_SOURCE_DIR}/viewer/ui/page)
@@ -81,11 +79,3 @@ endforeach()
 set_source_files_properties(viewer/embedded_assets.cpp TARGET_DIRECTORY caps_reporting
   PROPERTIES SKIP_PRECOMPILE_HEADERS ON
   COMPILE_DEFINITIONS "CAPS_PAGE=\"${page}\";CAPS_PAGE_DIGEST=${page_digest}")
-
-# This macro changes the layout of protobuf's maps, which must match that of the
-# uninstrumented library. The files remain instrumented.
-if(CAPS_SANITIZE STREQUAL "thread")
-  set_source_files_properties(tensorboard/event_file.cpp tensorboard/hyperparameters.cpp
-    TARGET_DIRECTORY caps_reporting
-    PROPERTIES COMPILE_OPTIONS -U__SANITIZE_THREAD__ SKIP_PRECOMPILE_HEADERS ON)
-endif()

@@ -1,14 +1,15 @@
-// Writes a TensorBoard event file that can be read during the run.
+// Writes a TensorBoard event file that can be read during the run. The field
+// numbers are those of TensorBoard's event.proto and summary.proto.
 
 #include "runtime/reporting/tensorboard/event_file.hpp"
 
-#include "runtime/reporting/tensorboard/event.pb.h"
+#include "runtime/reporting/tensorboard/proto_message.hpp"
 
 #include <boost/crc.hpp>
 
-#include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 namespace caps {
 
@@ -32,37 +33,50 @@ constexpr int32_t float_type = 1;
 /// DT_STRING, for text summaries.
 constexpr int32_t string_tensor_type = 7;
 
-tensorboard::Event event_at(const event_time& time) {
-  tensorboard::Event result;
-  result.set_wall_time(time.seconds);
-  result.set_step(time.step);
-  return result;
+/// Begins an `Event`.
+proto_message event_at(const event_time& time) {
+  return proto_message{}.float64(1, time.seconds).integer(2, time.step);
 }
 
 /// Builds a unit-width bucket around each value and empty buckets for gaps, so
 /// that bar heights equal counts.
-tensorboard::Histogram
-histogram_message(const std::map<int64_t, double>& counts) {
-  tensorboard::Histogram result;
-  std::optional<double> end;
+proto_message histogram_message(const std::map<int64_t, double>& counts) {
+  std::vector<double> limits, heights;
+  double total = 0, sum = 0, squares = 0;
   for (const auto& [place, count] : counts) {
     auto center = static_cast<double>(place);
-    if (!end)
-      result.set_min(center - 0.5);
-    if (end && *end < center - 0.5) {
-      result.add_bucket_limits(center - 0.5);
-      result.add_bucket_counts(0);
+    if (!limits.empty() && limits.back() < center - 0.5) {
+      limits.push_back(center - 0.5);
+      heights.push_back(0);
     }
-    end = center + 0.5;
-    result.add_bucket_limits(*end);
-    result.add_bucket_counts(count);
-    result.set_count(result.count() + count);
-    result.set_sum(result.sum() + count * center);
-    result.set_sum_of_squares(result.sum_of_squares()
-                              + count * center * center);
+    limits.push_back(center + 0.5);
+    heights.push_back(count);
+    total += count;
+    sum += count * center;
+    squares += count * center * center;
   }
-  result.set_max(end.value_or(0));
-  return result;
+  proto_message result;
+  if (!limits.empty())
+    result.float64(/*min*/ 1, limits.front() - 1)
+      .float64(/*max*/ 2, limits.back());
+  result.float64(3, total).float64(4, sum).float64(5, squares);
+  return result.packed(6, limits).packed(7, heights);
+}
+
+/// A `TensorProto` with one dimension.
+proto_message vector_message(int32_t type, int64_t size) {
+  auto shape = proto_message{}.nested(2, proto_message{}.integer(1, size));
+  return proto_message{}.integer(1, type).nested(2, shape);
+}
+
+/// An `Event` whose summary has one tensor, which a plugin displays.
+std::string plugin_event(const event_time& time, const plugin_value& entry,
+                         const proto_message& tensor) {
+  auto data = proto_message{}.text(1, entry.plugin).text(2, entry.content);
+  auto metadata = proto_message{}.nested(1, data);
+  auto value
+    = proto_message{}.text(1, entry.tag).nested(8, tensor).nested(9, metadata);
+  return event_at(time).nested(5, proto_message{}.nested(1, value)).bytes();
 }
 
 } // namespace
@@ -85,54 +99,35 @@ void record_file::append(std::string_view record) {
 event_file::event_file(std::filesystem::path file, double seconds)
   : out_(std::move(file)) {
   // TensorBoard expects the format's version in the first event of a file.
-  auto first = event_at({seconds, 0});
-  first.set_file_version("brain.Event:2");
-  first.mutable_source()->set_writer("caps_runtime");
-  out_.append(first.SerializeAsString());
+  auto writer = proto_message{}.text(1, "caps_runtime");
+  out_.append(
+    event_at({seconds, 0}).text(3, "brain.Event:2").nested(10, writer).bytes());
 }
 
 void event_file::append(const event_time& time,
                         const std::vector<tagged_scalar>& scalars,
                         const tagged_counts& histograms) {
-  auto event = event_at(time);
-  auto& summary = *event.mutable_summary();
-  for (const auto& scalar : scalars) {
-    auto& value = *summary.add_values();
-    value.set_tag(scalar.tag);
-    value.set_scalar(static_cast<float>(scalar.value));
-  }
-  for (const auto& [tag, counts] : histograms) {
-    auto& value = *summary.add_values();
-    value.set_tag(tag);
-    *value.mutable_histogram() = histogram_message(counts);
-  }
-  if (!summary.values().empty())
-    out_.append(event.SerializeAsString());
+  proto_message summary;
+  for (const auto& [tag, value] : scalars)
+    summary.nested(
+      1, proto_message{}.text(1, tag).float32(2, static_cast<float>(value)));
+  for (const auto& [tag, counts] : histograms)
+    summary.nested(
+      1, proto_message{}.text(1, tag).nested(5, histogram_message(counts)));
+  if (!summary.bytes().empty())
+    out_.append(event_at(time).nested(5, summary).bytes());
 }
 
 void event_file::append_plugin(const event_time& time,
                                const plugin_value& entry) {
-  auto event = event_at(time);
-  auto& value = *event.mutable_summary()->add_values();
-  value.set_tag(entry.tag);
-  auto& data = *value.mutable_metadata()->mutable_plugin_data();
-  data.set_plugin(entry.plugin);
-  data.set_content(entry.content);
-  value.mutable_tensor()->set_type(float_type);
-  value.mutable_tensor()->mutable_shape()->add_dimensions()->set_size(0);
-  out_.append(event.SerializeAsString());
+  out_.append(plugin_event(time, entry, vector_message(float_type, 0)));
 }
 
 void event_file::append_text(const event_time& time, const std::string& tag,
                              const std::string& text) {
-  auto event = event_at(time);
-  auto& value = *event.mutable_summary()->add_values();
-  value.set_tag(tag);
-  value.mutable_metadata()->mutable_plugin_data()->set_plugin("text");
-  value.mutable_tensor()->set_type(string_tensor_type);
-  value.mutable_tensor()->mutable_shape()->add_dimensions()->set_size(1);
-  value.mutable_tensor()->add_strings(text);
-  out_.append(event.SerializeAsString());
+  out_.append(
+    plugin_event(time, {tag, "text", ""},
+                 vector_message(string_tensor_type, 1).text(8, text)));
 }
 
 } // namespace caps

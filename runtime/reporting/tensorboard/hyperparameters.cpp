@@ -1,12 +1,13 @@
 // Describes a run's settings for the HParams table of TensorBoard. In that
 // table, each run is one "session", and the "experiment" defines the columns.
+// The field numbers are those of the plugin's api.proto and plugin_data.proto.
 
 #include "runtime/reporting/tensorboard/hyperparameters.hpp"
 
 #include "messages/base/errors.hpp"
 #include "messages/base/options.hpp"
 #include "runtime/reporting/outputs/metric_format.hpp"
-#include "runtime/reporting/tensorboard/hyperparameters.pb.h"
+#include "runtime/reporting/tensorboard/proto_message.hpp"
 #include "runtime/scenario/toml_file.hpp"
 
 #include <fmt/format.h>
@@ -76,9 +77,20 @@ int32_t type_of(const hyperparameter& value) {
                                                     : 3;
 }
 
-plugin_value hparams_value(std::string tag,
-                           const tensorboard::HyperparameterData& data) {
-  return {"_hparams_/" + std::move(tag), "hparams", data.SerializeAsString()};
+/// @param field the kind of `data` within an `HParamsPluginData`
+plugin_value hparams_value(std::string tag, int field,
+                           const proto_message& data) {
+  return {"_hparams_/" + std::move(tag), "hparams",
+          proto_message{}.nested(field, data).bytes()};
+}
+
+/// A `google.protobuf.Value`.
+proto_message value_message(const hyperparameter& value) {
+  if (auto truth = std::get_if<bool>(&value))
+    return proto_message{}.integer(4, *truth);
+  if (auto number = std::get_if<double>(&value))
+    return proto_message{}.float64(2, *number);
+  return proto_message{}.text(3, std::get<std::string>(value));
 }
 
 } // namespace
@@ -105,21 +117,14 @@ plugin_value experiment_value(std::span<const hyperparameters> sessions,
       if (auto [i, is_new] = types.emplace(name, type_of(value));
           !is_new && i->second != type_of(value))
         i->second = 1;
-  tensorboard::HyperparameterData data;
-  auto& experiment = *data.mutable_experiment();
-  experiment.set_created(created);
-  for (const auto& [name, type] : types) {
-    auto& column = *experiment.add_hyperparameters();
-    column.set_name(name);
-    column.set_type(type);
-  }
+  auto experiment = proto_message{}.float64(3, created);
+  for (const auto& [name, type] : types)
+    experiment.nested(4, proto_message{}.text(1, name).integer(4, type));
   auto add_result = [&](const column_declaration& source,
                         const std::string& metric, const std::string& title) {
-    auto& column = *experiment.add_metrics();
-    column.mutable_name()->set_folder(mean_folder);
-    column.mutable_name()->set_tag(
-      tag_of_column(metric_column{source, metric}));
-    column.set_shown_as(title);
+    auto tag = tag_of_column(metric_column{source, metric});
+    auto name = proto_message{}.text(1, mean_folder).text(2, tag);
+    experiment.nested(5, proto_message{}.nested(1, name).text(3, title));
   };
   for (const auto& name : test_metrics) {
     auto title = "test " + metric_format{name}.label;
@@ -129,33 +134,22 @@ plugin_value experiment_value(std::span<const hyperparameters> sessions,
   add_result(csv_columns::train, loss_metric, "training loss");
   add_result(csv_columns::consensus_distance, "", "consensus distance");
   add_result(csv_columns::bytes_sent, "", "bytes sent per node");
-  return hparams_value("experiment", data);
+  return hparams_value("experiment", 2, experiment);
 }
 
 plugin_value session_start_value(const hyperparameters& settings,
                                  double started) {
-  tensorboard::HyperparameterData data;
-  auto& start = *data.mutable_start();
-  start.set_started(started);
-  for (const auto& [name, value] : settings) {
-    auto& to = (*start.mutable_hyperparameters())[name];
-    if (auto truth = std::get_if<bool>(&value))
-      to.set_bool_value(*truth);
-    else if (auto number = std::get_if<double>(&value))
-      to.set_number_value(*number);
-    else
-      to.set_string_value(std::get<std::string>(value));
-  }
-  return hparams_value("session_start_info", data);
+  proto_message start;
+  for (const auto& [name, value] : settings)
+    start.nested(1,
+                 proto_message{}.text(1, name).nested(2, value_message(value)));
+  return hparams_value("session_start_info", 3, start.float64(5, started));
 }
 
 plugin_value session_end_value(bool success, double ended) {
-  tensorboard::HyperparameterData data;
-  auto& end = *data.mutable_end();
   // The values of TensorBoard's STATUS_SUCCESS and STATUS_FAILURE.
-  end.set_status(success ? 1 : 2);
-  end.set_ended(ended);
-  return hparams_value("session_end_info", data);
+  auto end = proto_message{}.integer(1, success ? 1 : 2).float64(2, ended);
+  return hparams_value("session_end_info", 4, end);
 }
 
 } // namespace caps
