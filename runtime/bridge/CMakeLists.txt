@@ -49,8 +49,8 @@ set(executor_files
   data/prefetch.py data/samplers.py data/shard_checks.py data/streams.py
   evaluation/__init__.py evaluation/accumulator.py
   evaluation/evaluation_dry_run.py evaluation/whole_set.py
-  tasks/lanes/__init__.py tasks/lanes/batches.py tasks/lanes/lane.py
-  tasks/lanes/pool.py tasks/lanes/purity.py tasks/lanes/steps.py
+  lanes/__init__.py lanes/batches.py lanes/lane.py
+  lanes/pool.py lanes/purity.py lanes/steps.py
   model/__init__.py model/adapters.py model/attributes.py model/buffers.py
   model/checkpoint.py model/guards.py model/inventory.py model/kept_views.py
   model/objective.py model/parameters.py model/parts.py model/roles.py
@@ -64,8 +64,8 @@ set(executor_files
   protocols/__init__.py protocols/compression.py protocols/declarations.py
   protocols/handlers.py protocols/node_link.py protocols/protocol_executor.py
   protocols/role_link.py
-  tasks/__init__.py tasks/functions.py tasks/loss_scaling.py tasks/passes.py
-  tasks/per_sample.py tasks/private_failures.py tasks/training.py
+  steps/__init__.py tasks/__init__.py tasks/functions.py steps/loss_scaling.py tasks/passes.py
+  tasks/per_sample.py tasks/private_failures.py steps/training.py
   tasks/device_reports.py tasks/executor.py
   transport/__init__.py transport/arena.py transport/channel.py
   transport/channel_wire.py transport/codec.py

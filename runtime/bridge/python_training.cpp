@@ -1,7 +1,7 @@
 // Computes a node's gradients, and runs its consecutive local steps, in a
 // Python executor that has loaded the user's task. Vectors pass through its
 // heap. The other end is
-// _executor/tasks/training.py.
+// _executor/steps/training.py.
 
 #include "runtime/bridge/python_training.hpp"
 

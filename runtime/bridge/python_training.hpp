@@ -5,7 +5,7 @@
 
 // Computes a node's gradients and local steps in the Python subprocesses
 // (executors) that have loaded the user's task; the other end is
-// _executor/tasks/training.py.
+// _executor/steps/training.py.
 
 namespace caps {
 

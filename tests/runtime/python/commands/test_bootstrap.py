@@ -60,8 +60,9 @@ def test_the_named_interpreter_stays_chosen(shell, tmp_path):
     steps = "install_packages() { :; }; use_toolchain() { :; }; configure() { echo $python; }"
     assert shell(f"{steps}; chosen_python") == f"{tmp_path}/build/conda/bin/python3"
     shell("mkdir build")
-    assert shell(f"{steps}; CAPS_PYTHON={sys.executable} prepare_release") == sys.executable
-    assert shell(f"{steps}; prepare_release") == sys.executable
+    named = f"{sys.prefix}/bin/python"
+    assert shell(f"{steps}; CAPS_PYTHON={named} prepare_release") == named
+    assert shell(f"{steps}; prepare_release") == named
     assert not (tmp_path / "installs").exists()
     assert torch.__version__.partition("+")[0] in shell("cat build/dependencies")
 

@@ -44,6 +44,8 @@ from ..devices import count_and_free_bytes, is_out_of_memory, to_device
 from ..errors import ProtocolError, TaskError, format_error
 from ..evaluation.evaluation_dry_run import EvaluationDryRun
 from ..evaluation.whole_set import WholeSetMetrics
+from ..lanes.pool import LanePool
+from ..lanes.steps import gradient_in_lane, train_in_lane
 from ..model import checkpoint
 from ..model.device_vectors import DeviceVectors
 from ..model.guards import PrivacyGuard, SharingGuard
@@ -55,6 +57,8 @@ from ..model.vectors import SharedVectors
 from ..optimization.optimizer_dry_run import OptimizerDryRun
 from ..optimization.optimizers import OPTIMIZER_FIELDS, TaskOptimizer
 from ..optimization.shared_optimizers import OptimizerPool, SharedOptimizer
+from ..steps import loss_scaling
+from ..steps.training import Session, StepResult, Trainer
 from ..transport import task_wire as wire
 from ..transport.channel import Channel, RequestHandler
 from ..transport.channel_wire import Done
@@ -64,14 +68,10 @@ from ..user_code.embedding import process_settings, python_library_for
 from ..user_code.generators import Generators
 from ..user_code.loading import load_task
 from ..user_code.reproducibility import derive_seed, digest, seed_generators
-from . import loss_scaling
 from .device_reports import DeviceReports
 from .functions import FunctionCall
-from .lanes.pool import LanePool
-from .lanes.steps import gradient_in_lane, train_in_lane
 from .per_sample import PerSampleClipper, is_prepared_by_opacus, unwrap_opacus
 from .private_failures import PrivateClientTrainer, PrivatePasses
-from .training import Session, StepResult, Trainer
 
 _FULL_DEVICE_ADVICE = (
     "\nThe GPU is out of memory. Use smaller batches with training.accumulation_steps, or set "

@@ -22,6 +22,7 @@ from ..model.objective import Scores, checked_metrics, describe_value
 from ..protocols.declarations import load_protocol
 from ..protocols.node_link import as_tensor
 from ..protocols.protocol_executor import ProtocolInstance
+from ..steps.training import Session, StepResult
 from ..transport.codec import decode
 from ..transport.protocol_wire import COST_FIELD, PASS_FIELD, FunctionLocator
 from ..transport.task_wire import Compute, FunctionValues, UpdateNeeded
@@ -29,7 +30,6 @@ from ..user_code.generators import Generators
 from ..user_code.reproducibility import seed_generators
 from ..user_code.sources import SOURCES
 from .passes import pass_id, preserved_statistics, read_pass_id
-from .training import Session, StepResult
 
 
 class FunctionCall:

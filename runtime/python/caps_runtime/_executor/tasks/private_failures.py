@@ -23,8 +23,8 @@ import torch
 from ..devices import wait_for
 from ..errors import CorruptModelError, FailedPassError
 from ..model.objective import Scores
+from ..steps.training import StepResult, Trainer
 from ..transport.task_wire import TrainingStep
-from .training import StepResult, Trainer
 
 #: Many training scripts call ``sys.exit`` if the loss is not finite.
 _TASK_FAILURES = (Exception, SystemExit)

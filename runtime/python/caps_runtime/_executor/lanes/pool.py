@@ -18,13 +18,13 @@ from typing import Any
 
 import torch
 
-from ...devices import count_and_free_bytes
-from ...errors import CorruptModelError
-from ...model.device_vectors import DeviceVectors
-from ...transport.task_wire import BatchScores, LaneWork, ModelVectors, StepReport, TrainingStep
-from ...transport.tensors import bits_of
-from ...user_code.generators import Generators
-from ..training import Trainer
+from ..devices import count_and_free_bytes
+from ..errors import CorruptModelError
+from ..model.device_vectors import DeviceVectors
+from ..steps.training import Trainer
+from ..transport.task_wire import BatchScores, LaneWork, ModelVectors, StepReport, TrainingStep
+from ..transport.tensors import bits_of
+from ..user_code.generators import Generators
 from .batches import form_of
 from .lane import Graph, Lane
 from .purity import ImpureStepError

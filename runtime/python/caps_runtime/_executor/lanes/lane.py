@@ -9,12 +9,12 @@ from typing import Any
 
 import torch
 
-from ...model.device_vectors import DeviceVectors
-from ...model.objective import Objective, Scores
-from ...model.vectors import Gradients
-from ...transport.heap import copy_all, views_like
-from ...transport.task_wire import LaneWork, TrainingStep
-from ..training import StepResult
+from ..model.device_vectors import DeviceVectors
+from ..model.objective import Objective, Scores
+from ..model.vectors import Gradients
+from ..steps.training import StepResult
+from ..transport.heap import copy_all, views_like
+from ..transport.task_wire import LaneWork, TrainingStep
 from .batches import memory_like, with_tensors
 from .purity import ImpureStepError, Inspection
 

@@ -7,11 +7,11 @@ from collections.abc import Sequence
 
 import torch
 
-from ...model.device_vectors import DeviceVectors
-from ...optimization.shared_optimizers import OptimizerPool
-from ...transport import task_wire as wire
-from ...transport.heap import host_vector
-from ..training import Session, Trainer
+from ..model.device_vectors import DeviceVectors
+from ..optimization.shared_optimizers import OptimizerPool
+from ..steps.training import Session, Trainer
+from ..transport import task_wire as wire
+from ..transport.heap import host_vector
 from .pool import LanePool
 
 
