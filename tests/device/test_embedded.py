@@ -1,7 +1,4 @@
-"""A Python task within the runtime's process, on the device of tests/support/emulated_device.hpp.
-
-That device has no graphs; test_graphs.py covers those on a GPU.
-"""
+"""A Python task in the runtime's process, on the device of tests/support/emulated_device.hpp."""
 
 import collections
 import os

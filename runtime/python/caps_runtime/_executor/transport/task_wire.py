@@ -8,7 +8,6 @@ Each dataclass mirrors a struct of runtime/bridge/task_wire.hpp, which has furth
 """
 
 from dataclasses import dataclass, field
-from typing import ClassVar
 
 import torch
 
@@ -354,21 +353,6 @@ class StepReport:
     norm: float
     #: For each parameter, whether it got no gradient.
     missing: list[bool]
-    #: Whether the numbers above are placeholders; see `LaneWork`.
-    is_pending: bool = False
-
-
-@dataclass
-class LaneWork:
-    """Says that a request has only queued its work on a CUDA stream.
-
-    Each pending step writes its norm, its loss and its sorted metrics to a row of `scores`.
-    """
-
-    row_size: ClassVar[int] = 64
-
-    stream: int
-    lanes: int
 
 
 @dataclass
@@ -377,7 +361,6 @@ class ComputedGradient:
     #: Whether the model has changed its own weights. The runtime then sends `StoreModel`.
     has_new_weights: bool
     optimizer_state: OptimizerOutput | None
-    lane: LaneWork | None = None
 
 
 @dataclass
@@ -388,7 +371,6 @@ class Gradient:
     #: If positive, the norm to which DP-SGD clips each sample's gradient.
     clip_norm: float = 0
     optimizer_state: OptimizerInput | None = None
-    scores: int = 0
 
 
 @dataclass
@@ -409,7 +391,6 @@ class SessionStart:
 class TakenSteps:
     reports: list[StepReport]
     optimizer_states: list[OptimizerOutput] | None
-    lane: LaneWork | None = None
 
 
 @dataclass
@@ -420,7 +401,6 @@ class Train:
     steps: list[TrainingStep]
     seconds: float
     is_last: bool
-    scores: int = 0
 
 
 @dataclass
