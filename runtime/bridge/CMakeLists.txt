@@ -62,9 +62,9 @@ set(executor_files
   protocols/__init__.py protocols/compression.py protocols/declarations.py
   protocols/handlers.py protocols/node_link.py protocols/protocol_executor.py
   protocols/role_link.py
-  steps/__init__.py tasks/__init__.py tasks/functions.py steps/loss_scaling.py tasks/passes.py
-  tasks/per_sample.py tasks/private_failures.py steps/training.py
-  tasks/device_reports.py tasks/executor.py
+  steps/__init__.py steps/loss_scaling.py steps/training.py
+  tasks/__init__.py tasks/device_reports.py tasks/executor.py tasks/functions.py
+  tasks/passes.py tasks/per_sample.py tasks/private_failures.py
   transport/__init__.py transport/arena.py transport/channel.py
   transport/channel_wire.py transport/codec.py
   transport/heap.py

@@ -51,7 +51,7 @@ namespace caps {
 inline constexpr char plugin_abi[]
   = "caps plugin abi\n"
     "caps=" CAPS_VERSION "\n"
-    "plugin interface=18\n"
+    "plugin interface=19\n"
     "compiler=" CAPS_ABI_COMPILER "\n"
     "C++ library=" CAPS_ABI_LIBRARY "\n"
     "C++ library debug mode=" CAPS_ABI_DEBUG "\n"

@@ -1,5 +1,5 @@
-"""Trains and evaluates a user's PyTorch model for the C++ runtime, in a subprocess (an executor).
+"""Trains and evaluates a user's PyTorch model for the C++ runtime.
 
 A task is the model with its data and loss function. `executor` answers the runtime's requests, and
-`training` computes the gradients and optimizer steps.
+the package ``steps`` computes the gradients and optimizer steps.
 """
