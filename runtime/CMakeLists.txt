@@ -23,7 +23,11 @@ set_target_properties(caps_runtime_program PROPERTIES
   ENABLE_EXPORTS ON
   LINK_LIBRARY_OVERRIDE
     "WHOLE_ARCHIVE,caps_base,caps_messages,caps_models,caps_actors,caps_engine"
-  INSTALL_RPATH_USE_LINK_PATH ON)
+  # CMake would omit a PyTorch within the build directory, and would pad the path
+  # with an empty entry, which makes the loader search the working directory.
+  INSTALL_RPATH "${CAPS_TORCH_LIBRARIES}"
+  INSTALL_RPATH_USE_LINK_PATH ON
+  BUILD_WITH_INSTALL_RPATH ON)
 caps_use_jemalloc(caps_runtime_program)
 target_link_libraries(caps_runtime_program PRIVATE caps::runtime)
 caps_optimize(caps_runtime_program -Og)
