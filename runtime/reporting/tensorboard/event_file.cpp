@@ -65,7 +65,10 @@ proto_message histogram_message(const std::map<int64_t, double>& counts) {
 
 /// A `TensorProto` with one dimension.
 proto_message vector_message(int32_t type, int64_t size) {
-  auto shape = proto_message{}.nested(2, proto_message{}.integer(1, size));
+  proto_message dimension;
+  if (size != 0) // Protobuf omits a default
+    dimension.integer(1, size);
+  auto shape = proto_message{}.nested(2, dimension);
   return proto_message{}.integer(1, type).nested(2, shape);
 }
 
