@@ -64,12 +64,13 @@ def _recurrent(
 
 
 def _cudnn_recurrent(
-    input: Tensor, mode: int, hidden: int, projected: int, layers: int, is_bidirectional: bool
+    input: Tensor, mode: int, hidden: int, projected: int, layers: int, *rest: Any
 ) -> int:
     """Returns the FLOPs of all layers. The weights do not tell them, since autocast flattens those.
 
     The modes are ReLU, tanh, LSTM and GRU. `projected` is 0 for a network without projections.
     """
+    is_bidirectional: bool = rest[3]
     gates, state, directions = (1, 1, 4, 3)[mode], projected or hidden, 1 + is_bidirectional
     inputs = input.shape[-1] + (layers - 1) * directions * state
     weights = hidden * (gates * (inputs + layers * state) + layers * projected)
@@ -116,8 +117,6 @@ _FORMULAS: dict[str, Formula] = {
     **{f"{name}_backward": _attention_backward for name in _FUSED_ATTENTION},
     "mkldnn_rnn_layer": _recurrent,
     "mkldnn_rnn_layer_backward": lambda *arguments, **_: 2 * _recurrent(*arguments),
-    "_cudnn_rnn": lambda input, *rest, **_: _cudnn_recurrent(input, *rest[5:9], rest[12]),
-    "_cudnn_rnn_backward": (
-        lambda input, *rest, **_: 2 * _cudnn_recurrent(input, *rest[9:13], rest[16])
-    ),
+    "_cudnn_rnn": lambda input, *rest, **_: _cudnn_recurrent(input, *rest[5:]),
+    "_cudnn_rnn_backward": (lambda input, *rest, **_: 2 * _cudnn_recurrent(input, *rest[9:])),
 }

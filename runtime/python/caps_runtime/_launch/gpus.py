@@ -55,7 +55,8 @@ def environment_without_assignment() -> dict[str, str]:
 def wait_for_kernels() -> None:
     """Waits in real time for all streams of the real GPUs that this process has used."""
     if torch.cuda.is_initialized():
-        for index in filter(torch._C._cuda_hasPrimaryContext, range(torch.cuda.device_count())):
+        is_used = torch._C._cuda_hasPrimaryContext  # type: ignore[attr-defined]
+        for index in filter(is_used, range(torch.cuda.device_count())):
             _synchronize(index)
 
 

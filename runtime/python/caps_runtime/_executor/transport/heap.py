@@ -191,7 +191,7 @@ def copy_all(targets: Sequence[torch.Tensor], sources: Sequence[torch.Tensor]) -
         for target, source in zip(targets, sources):
             groups[target.dtype, source.dtype].append((target, source))
         for pairs in groups.values():
-            torch._foreach_copy_(*zip(*pairs))
+            torch._foreach_copy_([target for target, _ in pairs], [source for _, source in pairs])
     else:
         for target, source in zip(targets, sources):
             target.copy_(source)

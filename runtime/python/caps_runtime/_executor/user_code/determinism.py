@@ -51,7 +51,7 @@ def watch_nondeterminism(found: Callable[[str], None]) -> None:
         else:
             show_other(message, *details, **keywords)
 
-    warnings.showwarning = show  # type: ignore[assignment]
+    warnings.showwarning = show
     warnings.filterwarnings("always", _WARNING.pattern)
 
 
