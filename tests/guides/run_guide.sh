@@ -194,7 +194,8 @@ check_command() {
   has_program "${words[0]}" || problem "program not found: ${words[0]}"
   [[ ${words[0]} == build/caps_runtime ]] || return 0
   for word in "${words[@]}"; do
-    [[ $previous == --set ]] && settings+=(--set "$word")
+    # check refuses a GPU that this machine lacks.
+    [[ $previous == --set ]] && settings+=(--set "${word/%.device=cuda/.device=cpu}")
     previous=$word
   done
   [[ " ${settings[*]} " != *" data.path=DIR "* ]] || { check=(test -f) settings=(); }

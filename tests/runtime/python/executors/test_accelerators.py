@@ -166,8 +166,8 @@ def test_a_run_continues_on_other_hardware_and_says_so(box):
 def test_check_estimates_the_memory_of_the_device(box):
     output = box.check("device", STEPS, flags=["--json", "--threads=2"])
     plan = json.loads(output[output.index("{") :])
-    # Each executor has its peak, and each node five weights, their gradient and their momentum.
-    assert plan["estimate"]["gpu_memory_bytes"] == 2 * 1_000_000 + 3 * 3 * 5 * 4
+    # Each executor has its peak. They are forked, so the nodes' vectors stay on the host.
+    assert plan["estimate"]["gpu_memory_bytes"] == 2 * 1_000_000
 
 
 @pytest.mark.parametrize(
