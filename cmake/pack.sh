@@ -21,6 +21,8 @@ pack_build() {
   for file in $(ldd "$1/caps_runtime" | awk '$3 ~ /^\// { print $3 }'); do
     [[ $(readlink -f "$file") != "$toolchain"/* ]] || strip -o "$build/lib/${file##*/}" "$file"
   done
+  # conda-forge's SQLiteCpp names SQLite by its absolute path.
+  patchelf --replace-needed "$toolchain/lib/libsqlite3.so" libsqlite3.so.0 "$build"/lib/libSQLiteCpp.*
   # tests/device/run links build/torch to that PyTorch's libraries.
   for file in "${packed_binaries[@]}"; do
     local up
