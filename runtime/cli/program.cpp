@@ -8,6 +8,7 @@
 #include "models/tensor/threads.hpp"
 #include "runtime/cli/command_line.hpp"
 #include "runtime/os/limits.hpp"
+#include "runtime/os/openmp_registration.hpp"
 #include "runtime/os/program_exit.hpp"
 #include "runtime/os/standard_streams.hpp"
 #include "runtime/os/this_process.hpp"
@@ -17,6 +18,7 @@
 namespace caps {
 
 void run_program(int argc, char** argv) {
+  remove_openmp_registration();
   // After re-executing itself, the process would be named "exe".
   set_process_name("caps_runtime");
   // An ignored SIGCHLD is inherited from the parent and would break `waitpid`.
@@ -35,6 +37,7 @@ void run_program(int argc, char** argv) {
     // Fail now, with a clear error, if the limits leave no room for threads.
     ensure_threads(/*computing=*/0, /*others=*/available_cores());
     init_math_threads();
+    remove_openmp_registration();
     use_batch_scheduling();
     return cli.execute();
   }));

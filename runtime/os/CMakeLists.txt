@@ -14,6 +14,7 @@ caps_sources(engine GROUP os
   json_output.cpp
   limits.cpp
   memory_meter.cpp
+  openmp_registration.cpp
   pipe_cache.cpp
   python_command.cpp
   python_fork_server.cpp

@@ -15,6 +15,7 @@
 #include "runtime/engine/planning/privacy_ledgers.hpp"
 #include "runtime/os/directory_lock.hpp"
 #include "runtime/os/interrupt.hpp"
+#include "runtime/os/openmp_registration.hpp"
 #include "runtime/os/setup_phase.hpp"
 #include "runtime/os/standard_streams.hpp"
 #include "runtime/reporting/metrics/live_status_tracker.hpp"
@@ -40,6 +41,7 @@ exit_code run_forked_process(const run_plan& plan, const launch_spec& spec,
   // LibTorch recreates its thread pool after `fork`, which must not happen in
   // two threads at once.
   init_math_threads();
+  remove_openmp_registration();
   run_settings settings;
   settings.threads = threads;
   settings.processes = spec.placement.processes();

@@ -166,7 +166,8 @@ def test_the_loss_of_a_forked_executor_costs_nothing(name, method):
         *steps(8),
     ]
     whole = Run("whole", *settings)
-    Path(f"die-{method}-{len(whole.requests) // 2}").touch()
+    lines = [line for line, request in enumerate(whole.requests) if request["method"] == method]
+    Path(f"die-{method}-{lines[len(lines) // 2]}").touch()
     Run("lost", *settings).assert_close(whole)
     assert not list(Path().glob("die-*"))
 

@@ -8,6 +8,7 @@
 #include "messages/base/files.hpp"
 #include "messages/base/line_wrap.hpp"
 #include "messages/base/safe_paths.hpp"
+#include "runtime/os/openmp_registration.hpp"
 #include "runtime/os/program_exit.hpp"
 #include "runtime/os/this_process.hpp"
 
@@ -43,8 +44,9 @@ void redirect(int opened, int to) {
   die_with_parent();
   redirect(open("/dev/null", O_WRONLY), STDOUT_FILENO);
   redirect(create_file(messages), STDERR_FILENO);
-  // Skip the destructors of the parent's globals.
-  exit_immediately(run_guarded_main(f));
+  auto code = run_guarded_main(f);
+  remove_openmp_registration();
+  exit_immediately(code); // skips the destructors of the parent's globals
 }
 
 /// Returns the last error, or else the last line.

@@ -126,6 +126,14 @@ def skip_library_destructors() -> None:
     libc.on_exit(libc._exit, None)
 
 
+def remove_openmp_registration() -> None:
+    """Removes this process's file of LLVM's OpenMP; see runtime/os/openmp_registration.hpp."""
+    with contextlib.suppress(OSError):  # PyTorch uses another OpenMP
+        # A forked process creates the file at its first call.
+        ctypes.CDLL("libomp.so", os.RTLD_NOLOAD).omp_get_max_threads()
+        os.unlink(f"/dev/shm/__KMP_REGISTERED_LIB_{os.getpid()}_{os.getuid()}")
+
+
 def _umask(process: int) -> int:
     with open(f"/proc/{process}/status", "rb") as file:
         return int(dict(line.split(b":", 1) for line in file)[b"Umask"], 8)

@@ -196,6 +196,7 @@ def _serve(
         linux.die_with_parent(parent, signal.SIGKILL)
         linux.survive_sigterm()
         torch.set_num_threads(1)  # the parent's thread pool does not exist here
+        linux.remove_openmp_registration()
         linux.reopen_files()  # the parent's dry runs may have opened the data
         # A thread sends the answers, so that reading continues while the pipe is full.
         answers: queue.SimpleQueue[bytes] = queue.SimpleQueue()

@@ -47,6 +47,7 @@ def main(archive_fd: int, launch_fd: int, socket_fd: int) -> None:
             stream.reconfigure(line_buffering=True, write_through=False)
     launch = Launch.read(archive_fd, launch_fd)
     libraries = _Libraries()
+    linux.remove_openmp_registration()
     with socket.socket(fileno=socket_fd) as requests:
         request = _fork_supervisors(requests, launch, libraries)
     # From here on, this is the supervisor, and after the next call, the executor.
@@ -57,6 +58,7 @@ def main(archive_fd: int, launch_fd: int, socket_fd: int) -> None:
     request.close(keep=(request.socket_fd, request.memory_fd, request.lifeline_fd))
     importlib.invalidate_caches()  # files may have been added since the server's imports
     linux.skip_library_destructors()
+    linux.remove_openmp_registration()
     answer_requests(
         request.socket_fd, request.role, functools.partial(libraries.make_executor, request)
     )
