@@ -9,7 +9,6 @@ The `flower_*` modules import Flower, so they are imported only after its versio
 from __future__ import annotations
 
 import importlib.metadata
-import re
 import sys
 
 from .._executor.errors import TaskError
@@ -20,7 +19,7 @@ from .node import Node
 from .script import finish_like_the_interpreter, run_script
 
 #: The adapter replaces internals of Flower, so it refuses versions that it was not tested with.
-OLDEST, NEWEST = (1, 23), (1, 47)
+VERSION = "1.47"
 
 
 def run_server_app(node: Node) -> None:
@@ -63,10 +62,9 @@ def _check_version() -> None:
         version = importlib.metadata.version("flwr")
     except importlib.metadata.PackageNotFoundError:
         version = ""
-    if not OLDEST <= tuple(map(int, re.findall(r"\d+", version)[:2])) <= NEWEST:
-        oldest, newest = ("{}.{}".format(*limit) for limit in (OLDEST, NEWEST))
+    if not f"{version}.".startswith(f"{VERSION}."):
         raise TaskError(
-            f"--flower needs Flower {oldest} to {newest}, but {sys.executable} has "
-            f"{version or 'none'}; run `pip install 'flwr=={newest}.*'`, or set CAPS_PYTHON to "
+            f"--flower needs Flower {VERSION}, but {sys.executable} has "
+            f"{version or 'none'}; run `pip install 'flwr=={VERSION}.*'`, or set CAPS_PYTHON to "
             "another interpreter"
         )

@@ -26,7 +26,7 @@ from .flower_app import (
 from .flower_rounds import Rounds
 from .node import Node
 
-#: The code is `MESSAGE_UNAVAILABLE`, for which Flower 1.47 no longer has a name.
+#: The code is `MESSAGE_UNAVAILABLE`, for which Flower has no name.
 _EXPIRED = 3, "no reply within the TTL or protocol.deadline"
 _UNAVAILABLE = ErrorCode.NODE_UNAVAILABLE, "the client is unavailable"
 #: The longest time to live of a message: a year, in seconds.

@@ -46,10 +46,9 @@ def install(grid: Grid) -> None:
     for module in (app, default_workflows):
         FLOWER.replace(module, "start_update_client_manager_thread", _track_clients)
     FLOWER.replace(SimpleClientManager, "wait_for", _wait_for)
-    # In Flower 1.47, a strategy polls once per second, which would add to each simulated round.
-    if hasattr(strategy_utils, "send_and_receive"):
-        for module in (strategy, strategy_utils):
-            FLOWER.replace(module, "send_and_receive", _send_and_receive)
+    # A strategy polls once per second, which would add to each simulated round.
+    for module in (strategy, strategy_utils):
+        FLOWER.replace(module, "send_and_receive", _send_and_receive)
 
 
 def _send_and_receive(grid: Grid, messages: Iterable[Message], timeout: float) -> list[Message]:

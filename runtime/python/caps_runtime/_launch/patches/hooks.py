@@ -79,7 +79,7 @@ PYTHON = Library("Python", "3.14 and 3.15")
 PYTORCH = Library("PyTorch", "2.10 and 2.16")
 NUMPY = Library("NumPy", "2.5 and 2.6")
 SAFETENSORS = Library("safetensors", "0.7 and 0.8")
-FLOWER = Library("Flower", "1.23, 1.42 and 1.47")
+FLOWER = Library("Flower", "1.47")
 
 
 def wrap_operator(owner: Any, name: str, wrapper: Function) -> None:
