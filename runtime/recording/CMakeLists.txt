@@ -17,7 +17,10 @@ caps_sources(recording GROUP store
   format/recorded_rows.cpp
   format/recorded_scenario.cpp
   format/recording_file.cpp
+  format/rounding.cpp
   format/schema.cpp
+  format/snapshot_fields.cpp
+  format/state_upgrade.cpp
   format/stored_snapshot.cpp
   format/timeline/critical_path.cpp
   format/timeline/event_index.cpp

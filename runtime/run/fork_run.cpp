@@ -33,6 +33,7 @@
 #include <fmt/format.h>
 
 #include "runtime/os/directory_lock.hpp"
+#include "runtime/recording/format/rounding.hpp"
 #include <algorithm>
 #include <filesystem>
 #include <string>
@@ -89,11 +90,13 @@ run_plan plan_fork_at_start(const scenario& parent,
 /// Prepares and runs one fork.
 class fork_builder {
 public:
-  /// All arguments must outlive this object.
+  /// All arguments but `devices` must outlive this object.
   fork_builder(const fork_options& options, const components& registry,
-               recording_file& file, setup_phase& setup)
+               recording_file& file, setup_phase& setup,
+               const std::vector<std::string>& devices)
     : options_(options), registry_(registry), file_(file), setup_(setup),
-      plan_(checked_plan_of(file, registry, setup)), parent_(plan_.scenario) {
+      plan_(checked_plan_of(file, registry, setup, devices)),
+      parent_(plan_.scenario) {
     setup.begin("preparing the fork");
     reports_.out = options.out.empty()
                      ? default_output_directory(parent_.name + "-fork")
@@ -159,6 +162,12 @@ public:
       settings.from = &*point.from;
     }
     auto spec = fork_spec(file_, plan_, point.after, settings.from);
+    if (spec.compare_until < point.after)
+      note(fmt::format(
+        "{}; so events {} to {} are computed anew, and may "
+        "differ from the parent's",
+        describe_other_rounding(file_, spec.compare_until).value_or(""),
+        spec.compare_until + 1, point.after));
     reports_.prefix_length = spec.order_until;
     auto execute = [&](const run_services& services, memory_meter&) {
       auto end = resimulation{file_, plan_, settings, spec}.run(services);
@@ -338,8 +347,9 @@ private:
   bool are_traces_new_ = false;
 };
 
-exit_code execute_fork(const fork_options& options,
-                       const components& registry) {
+exit_code execute_fork(fork_options options, const components& registry) {
+  auto is_changed = !options.settings.empty();
+  auto devices = take_device_settings(options.settings);
   run_settings settings;
   settings.threads = options.thread_count();
   settings.interrupted = &watch_interrupts();
@@ -348,15 +358,14 @@ exit_code execute_fork(const fork_options& options,
   settings.setup = &setup;
   recording_file file{options.recording};
   auto kernel_warning = select_kernels_for(file);
-  fork_builder builder{options, registry, file, setup};
+  fork_builder builder{options, registry, file, setup, devices};
   if (kernel_warning)
     builder.warn(*kernel_warning);
   auto after = event_at_position(file, options.at);
   // New settings at the start make a new run, in which nearly all keys may
   // differ.
-  return after == 0 && !options.settings.empty()
-           ? builder.run_from_start(settings)
-           : builder.run_after(after, settings);
+  return after == 0 && is_changed ? builder.run_from_start(settings)
+                                  : builder.run_after(after, settings);
 }
 
 /// Runs a fork in the debugger's child process, which has no terminal. It opens

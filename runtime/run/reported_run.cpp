@@ -48,6 +48,7 @@
 #include "runtime/run/part_merging.hpp"
 #include "runtime/run/resource_estimate.hpp"
 #include "runtime/run/run_conclusion.hpp"
+#include "runtime/scenario/input_locator.hpp"
 #include "runtime/scenario/source_files.hpp"
 #include "runtime/scenario/writer.hpp"
 
@@ -354,7 +355,13 @@ void write_run_inputs(const run_plan& plan, const run_settings& settings,
   if (settings.parts)
     results.claim(part_file_names(settings.parts, settings.processes));
   write_file(results.path() / "scenario.toml", scenario_text);
-  write_file(results.path() / outline_file, plan.facts.outline.json() + "\n");
+  auto outline = nlohmann::json::parse(plan.facts.outline.json());
+  if (scenario_text.contains("\"/")) // it names a file
+    outline[run_location_key] = location_of_run(results.path()).string();
+  write_file(
+    results.path() / outline_file,
+    outline.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace)
+      + "\n");
 }
 
 /// Opens log.txt. A resumed run continues its earlier log.

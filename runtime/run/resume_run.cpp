@@ -3,7 +3,6 @@
 
 #include "runtime/run/resume_run.hpp"
 
-#include "models/nets/numerics_revision.hpp"
 #include "runtime/cluster/control/launch.hpp"
 #include "runtime/cluster/hosts/cluster_head.hpp"
 #include "runtime/engine/planning/node_data.hpp"
@@ -11,9 +10,8 @@
 #include "runtime/os/json_output.hpp"
 #include "runtime/os/setup_phase.hpp"
 #include "runtime/os/standard_streams.hpp"
-#include "runtime/os/version.hpp"
 #include "runtime/recording/format/lock_probe.hpp"
-#include "runtime/recording/format/recorded_gpu.hpp"
+#include "runtime/recording/format/rounding.hpp"
 #include "runtime/recording/merge/merge.hpp"
 #include "runtime/recording/replay/fork.hpp"
 #include "runtime/recording/replay/kernel_selection.hpp"
@@ -174,10 +172,12 @@ exit_code resume_run(const resume_options& options,
   auto early_listener = scheduler_job ? postpone_hosts(*hosts) : nullptr;
   auto other_settings = options.settings;
   auto length_settings = take_length_settings(other_settings);
+  auto devices = take_device_settings(other_settings);
   if (!other_settings.empty())
     throw input_error(
       fmt::format("--set {}: resume can change only training.steps, "
-                  "training.rounds or training.duration; use 'fork' instead",
+                  "training.rounds, training.duration or the device; use "
+                  "'fork' instead",
                   other_settings.front()));
   auto settings = initial_settings(options, /*is_head=*/true);
   setup_phase setup{{settings.interrupted, !options.quiet}};
@@ -209,7 +209,7 @@ exit_code resume_run(const resume_options& options,
 
   // Rebuild the plan from the recorded scenario.
   setup.begin(""); // loading plugins may prompt the user
-  auto plan = plan_without_events_of(file, registry, &setup);
+  auto plan = plan_without_events_of(file, registry, &setup, devices);
   check_placement(options, plan);
 
   // Find the last event to keep. The events of the stop or failure must not be
@@ -255,16 +255,13 @@ exit_code resume_run(const resume_options& options,
   }
   // Events that this process cannot repeat bit for bit are computed anew,
   // instead of being compared with the recording.
-  if (auto reason = describe_gpu_obstacle(file); reason && !on_real_clock) {
-    last = from ? from->position : 0;
-    if (!options.quiet && !describe_nondeterminism(file)) // has its own warning
+  auto begin = from ? from->position : 0;
+  if (auto reason = describe_other_rounding(file, begin);
+      reason && !on_real_clock) {
+    last = begin;
+    if (!options.quiet && !kernel_warning)
       print_diagnostic("warning: {}: {}\n", file.path().string(), *reason);
   }
-  // So do those of another program or LibTorch, of which there was a warning.
-  if (!on_real_clock
-      && (file.meta("version") != version_text()
-          || file.meta("numerics") != numerics_revision))
-    last = from ? from->position : 0;
   auto spec = fork_spec(file, plan, last, settings.from);
   if (!on_real_clock)
     reports.prefix_length = spec.order_until;
@@ -285,7 +282,7 @@ exit_code resume_run(const resume_options& options,
   reports.caught_up = [&](int64_t recorded) {
     // The head of several processes records only the copied events.
     if (settings.processes > 1)
-      return has_events && recorded >= (from ? from->position : 0);
+      return has_events && recorded >= begin;
     return has_events && recorded >= last
            && (on_real_clock || (replay && replay->matched() >= last));
   };

@@ -5,6 +5,7 @@ caps_sources(engine GROUP scenario
   documentation.cpp
   entry_settings.cpp
   host_cost_options.cpp
+  input_locator.cpp
   network_options.cpp
   overrides.cpp
   plugin/loader.cpp
@@ -13,6 +14,8 @@ caps_sources(engine GROUP scenario
   protocol_parts.cpp
   reader.cpp
   scenario.cpp
+  scenario_upgrade.cpp
+  stored_scenario.cpp
   target_options.cpp
   target_reader.cpp
   task_options.cpp

@@ -17,6 +17,7 @@
 #include "runtime/scenario/plugin/loader.hpp"
 #include "runtime/scenario/protocol_defaults.hpp"
 #include "runtime/scenario/source_files.hpp"
+#include "runtime/scenario/stored_scenario.hpp"
 #include "runtime/scenario/table_reader.hpp"
 #include "runtime/scenario/target_reader.hpp"
 #include "runtime/scenario/toml_file.hpp"
@@ -723,7 +724,7 @@ bool changes_tables(const std::vector<std::string>& settings,
 loaded_scenario load_scenario(const std::filesystem::path& file,
                               const std::vector<std::string>& settings,
                               const components& registry) {
-  auto text = read_toml_text(file, "scenario");
+  auto text = current_scenario(read_toml_text(file, "scenario"), file);
   auto result = parse_scenario(text, file.string(), settings, registry);
   if (result.scenario.name.empty())
     result.scenario.name = file.stem().string();

@@ -11,12 +11,14 @@
 #include "messages/base/safe_paths.hpp"
 #include "runtime/os/standard_streams.hpp"
 #include "runtime/scenario/access_policy.hpp"
+#include "runtime/scenario/input_locator.hpp"
 #include "runtime/scenario/scenario.hpp"
 
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <optional>
+#include <ranges>
 #include <set>
 #include <sstream>
 #include <utility>
@@ -66,6 +68,24 @@ std::optional<std::string> read_source(const fs::path& file,
                                file.string(), file.parent_path().string()));
 }
 
+/// Returns today's paths of a run's Python files. One that is not found moves
+/// with the others of its directory, which may import it.
+std::vector<std::string> locate_sources(const std::vector<std::string>& stored,
+                                        const fs::path& run) {
+  input_locator locator{run};
+  std::vector<std::string> result;
+  std::map<std::string, std::string> moved_folders;
+  for (const auto& file : stored)
+    if (result.emplace_back(locator.locate(file)) != file)
+      moved_folders.emplace(fs::path{file}.remove_filename(),
+                            fs::path{result.back()}.remove_filename());
+  for (auto [file, found] : std::views::zip(stored, result))
+    for (const auto& [from, to] : moved_folders)
+      if (found == file && file.starts_with(from))
+        found = to + file.substr(from.size());
+  return result;
+}
+
 /// Returns the files that the index in `folder` lists, as they were in the run.
 /// @param warnings receives a line for each original that differs from its copy
 source_files::contents read_kept_sources(const fs::path& folder,
@@ -74,7 +94,7 @@ source_files::contents read_kept_sources(const fs::path& folder,
   auto index = read_source(path_beneath(folder, source_index), bytes_left);
   if (!index)
     refuse_corrupt_source(folder / source_index);
-  source_files::contents result;
+  std::vector<std::string> digests, files;
   std::istringstream lines{*index};
   for (std::string line; std::getline(lines, line);) {
     // A line is the hexadecimal digest, two spaces and the path.
@@ -82,6 +102,12 @@ source_files::contents read_kept_sources(const fs::path& folder,
     auto file = line.substr(std::min(line.size(), source_digest_length + 2));
     if (digest.size() != source_digest_length || !is_source_path(file))
       refuse_corrupt_source(folder / source_index);
+    digests.push_back(std::move(digest));
+    files.push_back(std::move(file));
+  }
+  files = locate_sources(files, folder.parent_path());
+  source_files::contents result;
+  for (auto [digest, file] : std::views::zip(digests, files)) {
     // The copy is needed only if the original has changed or is gone.
     auto content = read_source(file, bytes_left);
     if (!content || sha256_text(*content) != digest) {

@@ -260,9 +260,6 @@ public:
     for (const auto& [key, given] : source_) {
       if (knows(std::string{key.str()}) || is_overruled(key.source()))
         continue;
-      if (auto form = new_form_of(full(key.str()), given); !form.empty())
-        fail(given, fmt::format("{}: this key was replaced; write {}",
-                                full(key.str()), form));
       auto close = nearest(key.str(), {known_keys_.begin(), known_keys_.end()});
       auto hint
         = close.empty()
@@ -293,24 +290,6 @@ private:
     if (path_ == "data" && name == "name")
       return "; for other data, such as an image folder, write a Python task "
              "and set task.python";
-    return "";
-  }
-
-  /// Returns the setting that replaces one of the former keys for intervals,
-  /// or "" for any other key.
-  static std::string new_form_of(const std::string& key,
-                                 const toml::node& given) {
-    auto steps = fmt::format("\"{} steps\"", given.value_or(int64_t{100}));
-    if (key == "evaluation.interval")
-      return fmt::format("evaluation.every = \"{}\"",
-                         given.value_or(std::string{"4s"}));
-    if (key == "evaluation.every_steps" || key == "checkpoint.every_steps"
-        || key == "recording.snapshot_every_steps")
-      return key.substr(0, key.rfind('_')) + " = " + steps;
-    if (key == "recording.snapshot_steps"
-        || key == "recording.snapshots_per_epoch")
-      return "recording.snapshot_every = \"100 steps\", or another interval "
-             "such as \"1 epoch\" or \"5 rounds\"";
     return "";
   }
 

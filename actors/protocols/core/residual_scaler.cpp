@@ -6,6 +6,7 @@
 #include "models/tensor/state_values.hpp"
 
 #include <algorithm>
+#include <cmath>
 #include <utility>
 
 namespace caps {
@@ -15,11 +16,16 @@ namespace {
 std::optional<double> follow_rate(double& last, const scheduled_rate& rate) {
   if (rate.current == 0)
     return std::nullopt;
+  // After a snapshot without rates, a server's rate is unknown until it
+  // replies.
+  if (std::isnan(rate.current))
+    return 1;
   // Lower rates count as this one. Under an exponential decay, the residual
   // would otherwise grow until it overflows float32.
   constexpr double rate_min = 1e-10;
   auto current = std::max(rate.current, rate_min);
-  auto scale = std::exchange(last, current) / current;
+  auto before = std::exchange(last, current);
+  auto scale = before > 0 ? before / current : 1;
   // A residual that has grown at a low rate would still be in the momentum when
   // the schedule restarts, and be applied at many times its size.
   return rate.may_amplify ? std::min(scale, 1.0) : scale;

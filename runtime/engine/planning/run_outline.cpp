@@ -11,6 +11,7 @@
 #include "runtime/os/recording_version.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <nlohmann/json.hpp>
 
 #include <limits>
@@ -60,11 +61,13 @@ std::string run_outline::json() const {
 run_outline run_outline::parse(std::string_view text,
                                const std::string& origin) {
   auto fields = nlohmann::json::parse(text, nullptr, false);
-  if (fields.is_object() && fields["schema"] != recording_version)
+  if (fields.is_object()
+      && !std::ranges::contains(released_versions, fields["schema"],
+                                [](auto x) { return nlohmann::json(x); }))
     throw data_error(fmt::format(
-      "{}: written by another version; this program reads schema {}; open the "
-      "run with the version that its summary.json names, or repeat it",
-      origin, recording_version));
+      "{}: written by another version; this program reads the schemas {}; open "
+      "the run with the version that its summary.json names, or repeat it",
+      origin, fmt::join(released_versions, ", ")));
   auto require = [&](bool is_valid, const char* key) {
     if (!is_valid)
       throw data_error(fmt::format(

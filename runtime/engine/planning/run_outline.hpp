@@ -1,6 +1,7 @@
 #pragma once
 
 #include "actors/observation/run_metrics.hpp"
+#include "runtime/os/recording_version.hpp"
 
 #include <cstdint>
 #include <map>
@@ -10,8 +11,8 @@
 
 namespace caps {
 
-/// Where a run directory and a recording's metadata keep the `run_outline`.
-inline constexpr auto outline_file = "outline.json";
+/// Where a recording's metadata keep the `run_outline`. A run directory has it
+/// in `outline_file`.
 inline constexpr auto outline_key = "outline";
 
 /// The roles of a run's nodes. The training nodes have the lowest ids, followed

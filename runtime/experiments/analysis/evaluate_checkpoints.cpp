@@ -19,6 +19,7 @@
 #include "runtime/os/standard_streams.hpp"
 #include "runtime/recording/replay/recorded_plan.hpp"
 #include "runtime/reporting/outputs/metric_format.hpp"
+#include "runtime/scenario/stored_scenario.hpp"
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
@@ -107,7 +108,8 @@ make_checkpoint_eval_context(const fs::path& scenario, const fs::path& weights,
   setup.begin(""); // loading plugins may prompt the user
   auto loaded
     = options.scenario.empty()
-        ? load_recorded(text_of_file(scenario), scenario.string(), registry)
+        ? load_recorded(current_scenario(text_of_file(scenario), scenario),
+                        scenario.string(), registry)
         : load_scenario(scenario, {}, registry);
   loaded.scenario.compute_on_cpu();
   // The files of one command share a process, and thus its kernels.

@@ -20,6 +20,7 @@
 #include "runtime/run/run_scenario.hpp"
 #include "runtime/scenario/access_policy.hpp"
 #include "runtime/scenario/source_files.hpp"
+#include "runtime/scenario/stored_scenario.hpp"
 #include "runtime/scenario/writer.hpp"
 
 #include <algorithm>
@@ -33,7 +34,8 @@ namespace {
 /// Whether `folder` has a recording of exactly the scenario `resolved`. A
 /// different recording could name foreign code, which resuming would run.
 bool has_own_recording(const std::filesystem::path& folder,
-                       const std::string& resolved) {
+                       const std::string& resolved,
+                       const components& registry) {
   // An unknown subdirectory may be a backup. Resuming would restore it first,
   // and so replace the recording that is checked below.
   auto expected = result_file_names();
@@ -43,7 +45,8 @@ bool has_own_recording(const std::filesystem::path& folder,
         && !std::ranges::contains(expected, entry.path().filename().string()))
       return false;
   try {
-    return recording_file{folder / "run.caps"}.meta("scenario") == resolved;
+    auto stored = recording_file{folder / "run.caps"}.meta("scenario");
+    return stored && resolve_beside(*stored, resolved, registry) == resolved;
   } catch (const error&) {
     return false;
   }
@@ -82,7 +85,7 @@ exit_code resume_or_start_trial(const trial_options& options,
                    ? options.threads
                    : std::max<size_t>(1, available_cores() / options.jobs);
   if (options.resume && records_events(resolved.recording)
-      && has_own_recording(options.out, text)) {
+      && has_own_recording(options.out, text, registry)) {
     auto observer = report_to_study(study, options.metric);
     resume_options resume;
     resume.recording = options.out;

@@ -5,7 +5,7 @@
 
 #include "runtime/experiments/study/study_queries.hpp"
 
-#include "models/nets/numerics_revision.hpp"
+#include "messages/base/files.hpp"
 #include "runtime/engine/planning/communication_setup.hpp"
 #include "runtime/engine/planning/compute_plan.hpp"
 #include "runtime/engine/planning/data_loading.hpp"
@@ -18,6 +18,7 @@
 #include "runtime/reporting/report/metrics_json.hpp"
 #include "runtime/reporting/report/run_reader.hpp"
 #include "runtime/scenario/reader.hpp"
+#include "runtime/scenario/stored_scenario.hpp"
 #include "runtime/scenario/writer.hpp"
 
 #include <string>
@@ -105,10 +106,13 @@ json_object answer_query(const json_object& query, const components& registry) {
   auto kind = text("kind");
   if (kind == "version")
     return version_text();
-  if (kind == "numerics")
-    return numerics_revision;
   if (kind == "metrics")
     return metrics_json(run_reader::without_recording(text("folder")).run());
+  if (kind == "stored") {
+    auto file = std::filesystem::path{text("folder")} / "scenario.toml";
+    return resolve_beside(current_scenario(text_of_file(file), file),
+                          text("toml"), registry);
+  }
   auto settings = query.at("settings").get<std::vector<std::string>>();
   auto loaded = load_scenario(text("scenario"), settings, registry);
   if (kind == "objective")

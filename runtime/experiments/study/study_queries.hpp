@@ -31,6 +31,9 @@ struct study_query_options : common_options {
 /// - "evaluation": the names of its `metrics`, `has_validation` and `has_task`;
 ///   null if only training can tell. Loads the data and the model.
 /// - "metrics": `metrics_json` of the run in `folder`, without its recording.
+/// - "stored": the scenario of the run in `folder` as a run would save it
+/// today.
+///   It may name only the code that the query's `toml` names.
 /// - "version": the `version_text`.
 ///
 /// If a query fails, the answer has `error` and `exit_code`.

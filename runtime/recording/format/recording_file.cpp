@@ -6,16 +6,22 @@
 #include "runtime/recording/format/recording_file.hpp"
 
 #include "messages/base/errors.hpp"
+#include "messages/base/parse_number.hpp"
 #include "messages/base/printable.hpp"
 #include "messages/base/safe_paths.hpp"
 #include "runtime/engine/planning/run_outline.hpp"
+#include "runtime/engine/planning/scenario_change.hpp"
 #include "runtime/recording/format/query.hpp"
 #include "runtime/recording/format/schema.hpp"
 #include "runtime/recording/format/timeline/run_timeline.hpp"
+#include "runtime/scenario/input_locator.hpp"
+#include "runtime/scenario/scenario_upgrade.hpp"
+#include "runtime/scenario/stored_scenario.hpp"
 
 #include <SQLiteCpp/Exception.h>
 #include <SQLiteCpp/Statement.h>
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <nlohmann/json.hpp>
 #include <sqlite3.h>
 
@@ -178,13 +184,17 @@ void recording_file::check_schema() {
 }
 
 void recording_file::check_version() {
-  auto schema = meta("schema");
-  if (schema != std::to_string(recording_version))
+  if (!is_released_version(version()))
     throw data_error(fmt::format(
       "{}: unsupported recording schema {} (written by version {}); this "
-      "program reads schema {}; open it with that version, or repeat the run",
-      path_.string(), schema.value_or("unknown"),
-      meta("version").value_or("unknown"), recording_version));
+      "program reads the schemas {}; open it with that version, or repeat the "
+      "run",
+      path_.string(), meta("schema").value_or("unknown"),
+      meta("version").value_or("unknown"), fmt::join(released_versions, ", ")));
+}
+
+int64_t recording_file::version() {
+  return parse_number<int64_t>(stored_meta("schema").value_or("")).value_or(0);
 }
 
 progress_unit recording_file::unit() {
@@ -200,6 +210,20 @@ progress_unit recording_file::report_unit() {
 }
 
 std::optional<std::string> recording_file::meta(std::string_view key) {
+  auto text = stored_meta(key);
+  if (text && key == "scenario")
+    return current_scenario(*text, version(), path_.parent_path());
+  if (!text || key != "changes")
+    return text;
+  input_locator locator{path_.parent_path()};
+  auto changes = parse_changes(*text);
+  for (auto& change : changes)
+    for (auto& setting : change.settings)
+      setting = upgrade_setting(locator.locate_all(setting), version());
+  return to_json(changes);
+}
+
+std::optional<std::string> recording_file::stored_meta(std::string_view key) {
   query row{*this, "SELECT value FROM meta WHERE key = ?"};
   row.bind(std::string{key});
   if (!row.next() || row.is_null(0))

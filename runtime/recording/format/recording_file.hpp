@@ -49,8 +49,12 @@ public:
 
   const std::filesystem::path& path() const noexcept { return path_; }
 
-  /// Looks up a key in the `meta` table.
+  /// Looks up a key in the `meta` table. The "scenario" and a fork's "changes"
+  /// have today's keys and paths; see scenario/stored_scenario.hpp.
   std::optional<std::string> meta(std::string_view key);
+
+  /// The schema version that the file was written with; 0 if it has none.
+  int64_t version();
 
   /// Returns the parsed `meta` value "ended", which says how the run ended. It
   /// is not an object if the run is in progress or was killed.
@@ -119,6 +123,7 @@ public:
   [[noreturn]] void fail(const SQLite::Exception& e) const;
 
 private:
+  std::optional<std::string> stored_meta(std::string_view key);
   void read();
   void check_schema();
   void check_version();

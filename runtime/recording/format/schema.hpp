@@ -37,6 +37,8 @@ struct recording_table {
 /// - arithmetic, numerics: the CPU kernels and the `numerics_revision`, with
 ///   which a replay explains a divergence
 /// - on a GPU: gpu (its name and CUDA libraries; see recorded_gpu.hpp)
+/// - with Python code: pytorch (the version of its executors)
+/// - after a resume or fork under other rounding: boundary (see rounding.hpp)
 /// - optional: preprocessing, data_digest (see `data_metadata`)
 /// - progress_unit: "epoch" (the default), "step" or "round": what the `epoch`
 ///   columns of `metric` and `snapshot` count

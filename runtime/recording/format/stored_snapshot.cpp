@@ -9,6 +9,7 @@
 #include "messages/base/parse_number.hpp"
 #include "runtime/recording/format/query.hpp"
 #include "runtime/recording/format/row_digest.hpp"
+#include "runtime/recording/format/state_upgrade.hpp"
 
 #include <ATen/ops/empty.h>
 #include <fmt/format.h>
@@ -107,7 +108,17 @@ snapshot_encoding parse_snapshot_encoding(std::string_view text) {
 }
 
 stored_snapshot read_snapshot(recording_file& file, int64_t id) {
-  return read_at_depth(file, id, /*depth=*/0);
+  auto result = read_at_depth(file, id, /*depth=*/0);
+  if (result.content != "safetensors")
+    return result;
+  try {
+    result.bytes
+      = upgrade_state(std::move(result.bytes), result.kind, file.version());
+  } catch (const error& e) {
+    throw data_error(fmt::format("{}: snapshot {} cannot be upgraded: {}",
+                                 file.path().string(), id, e.what()));
+  }
+  return result;
 }
 
 at::Tensor vector_of(const recording_file& file,

@@ -5,6 +5,7 @@
 
 #include "runtime/recording/merge/part_stream.hpp"
 
+#include "runtime/os/recording_version.hpp"
 #include "runtime/recording/format/query.hpp"
 #include "runtime/recording/merge/clock_alignment.hpp"
 
@@ -35,7 +36,9 @@ recording_metadata merged_metadata(const part_stream_list& parts) {
   auto& source_file = parts.back().part->file;
   query meta{source_file, "SELECT key, value FROM meta"};
   while (meta.next())
-    result.meta[meta.text(0)] = meta.text(1);
+    result.meta[meta.text(0)] = source_file.meta(meta.text(0)).value_or("");
+  // Reading upgrades the scenario and the snapshots of the parts.
+  result.meta["schema"] = std::to_string(recording_version);
   // Drop the keys that describe only the source part. The merge writes new
   // values for the first three when it finishes.
   for (auto key : {"ended", "events", "chain"})

@@ -7,6 +7,8 @@
 #include "messages/base/errors.hpp"
 #include "messages/base/files.hpp"
 #include "runtime/recording/format/query.hpp"
+#include "runtime/recording/format/rounding.hpp"
+#include "runtime/recording/format/state_upgrade.hpp"
 #include "runtime/recording/replay/recorded_plan.hpp"
 #include "runtime/recording/replay/replay_prefix.hpp"
 #include "runtime/recording/store/run_snapshot_io.hpp"
@@ -81,13 +83,18 @@ replay_spec fork_spec(recording_file& file, const run_plan& plan, int64_t after,
                       const run_snapshot* from) {
   auto prefix = replay_prefix_length(file);
   auto on_real_clock = file.meta("clock") == "real";
+  // Events that this process cannot repeat bit for bit are computed anew.
+  auto begin = from != nullptr ? from->position : 0;
+  auto compared = describe_other_rounding(file, begin) ? begin : after;
+  if (!has_todays_events(file.version()))
+    return {.compare_until = begin,
+            .order_until = on_real_clock ? begin : std::min(prefix, begin)};
   // The membership actor cannot follow events that are delivered in recorded
   // order, so let the virtual clock order as many as possible.
   if (!on_real_clock && plan.membership != nullptr && after > prefix)
-    return {.compare_until = after, .order_until = prefix};
-  auto needs_recorded_order
-    = on_real_clock || prefix > (from != nullptr ? from->position : 0);
-  return {.compare_until = after,
+    return {.compare_until = compared, .order_until = prefix};
+  auto needs_recorded_order = on_real_clock || prefix > begin;
+  return {.compare_until = compared,
           .order_until = needs_recorded_order ? after : prefix,
           .keep_undelivered = true};
 }

@@ -15,6 +15,7 @@ namespace caps {
 /// Returns how a fork follows its recording. The fork shares the events up to
 /// `after`, and then continues on its own. If the virtual clock cannot
 /// reproduce the shared events, they are delivered in the recorded order.
+/// Under other rounding, they are not compared with the recording.
 /// @param from the run snapshot to resume from; null for the start
 replay_spec fork_spec(recording_file& file, const run_plan& plan, int64_t after,
                       const run_snapshot* from);

@@ -39,7 +39,7 @@ std::optional<std::string> select_kernels_for(recording_file& file) {
   if (file.meta("numerics") != numerics_revision)
     return fmt::format(
       "{}: recorded by a program whose built-in models or update rules "
-      "give different results; if the replay diverges, use that program",
+      "give different results; only that program can verify it",
       file.path().string());
   if (auto version = file.meta("version"); version != version_text())
     return fmt::format(

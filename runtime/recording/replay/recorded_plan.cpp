@@ -14,13 +14,16 @@
 #include "runtime/recording/store/integrity.hpp"
 #include "runtime/recording/store/recording_metadata.hpp"
 #include "runtime/scenario/node_count.hpp"
+#include "runtime/scenario/overrides.hpp"
 #include "runtime/scenario/source_files.hpp"
+#include "runtime/scenario/writer.hpp"
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
 #include <string>
+#include <utility>
 
 namespace caps {
 
@@ -79,14 +82,27 @@ loaded_scenario load_recorded(const std::string& scenario,
                                  with_kept_sources(registry, path));
 }
 
+std::vector<std::string>
+take_device_settings(std::vector<std::string>& settings) {
+  std::vector<std::string> result;
+  for (auto& setting : std::exchange(settings, {})) {
+    auto keys = assigned_values({setting});
+    auto is_device
+      = keys.size() == 1
+        && (keys.contains("model.device") || keys.contains("node.device"));
+    (is_device ? result : settings).push_back(std::move(setting));
+  }
+  return result;
+}
+
 run_plan plan_of(recording_file& file, const components& registry,
-                 setup_phase* setup) {
+                 setup_phase* setup, const std::vector<std::string>& devices) {
   if (file.events() == 0)
     throw input_error(
       fmt::format("{}: cannot replay a recording without events (level "
                   "\"{}\"); record at level \"events\"",
                   file.path().string(), file.meta("level").value_or("?")));
-  auto plan = plan_without_events_of(file, registry, setup);
+  auto plan = plan_without_events_of(file, registry, setup, devices);
   // With differential privacy, a real-clock run draws from the operating
   // system's randomness. A simulation derives its noise from the seed.
   if (plan.training.privacy != nullptr && plan.scenario.clock == "real")
@@ -107,14 +123,15 @@ void check_node_count(const recording_file& file, const scenario& recorded) {
 }
 
 run_plan plan_without_events_of(recording_file& file,
-                                const components& registry,
-                                setup_phase* setup) {
+                                const components& registry, setup_phase* setup,
+                                const std::vector<std::string>& devices) {
   auto path = file.path().string();
   auto text = file.meta("scenario");
   if (!text)
     throw data_error(
       fmt::format("{}: the recording contains no scenario", path));
-  auto loaded = load_recorded(*text, path, registry);
+  auto loaded = parse_recorded_scenario(*text, path + " (scenario)", devices,
+                                        with_kept_sources(registry, path));
   check_node_count(file, loaded.scenario);
   auto plan = make_plan(std::move(loaded), setup);
   check_data_digest(plan, file.meta(data_digest_key).value_or(""), path);
@@ -129,8 +146,10 @@ run_plan plan_without_events_of(recording_file& file,
   if (warnings.is_array()
       && std::ranges::all_of(warnings, &nlohmann::json::is_string))
     warnings.get_to(plan.findings.warnings);
-  plan.changes = make_changes(file, changes_of(file),
-                              with_sources_of(registry, plan.scenario));
+  if (auto changes = changes_of(file); !changes.empty())
+    plan.changes = std::make_shared<change_schedule>(
+      to_toml(plan.scenario), changes,
+      with_sources_of(registry, plan.scenario));
   // The compute times of this launched program were measured, so a replay must
   // take them from the recording.
   if (plan.facts.measures_each_step)
@@ -139,11 +158,12 @@ run_plan plan_without_events_of(recording_file& file,
 }
 
 run_plan checked_plan_of(recording_file& file, const components& registry,
-                         setup_phase& setup) {
+                         setup_phase& setup,
+                         const std::vector<std::string>& devices) {
   setup.begin("checking the recording");
   check_integrity(file);
   setup.begin(""); // loading plugins may prompt the user
-  return plan_of(file, registry, &setup);
+  return plan_of(file, registry, &setup, devices);
 }
 
 bool has_lossy_links(const run_plan& plan) {

@@ -36,23 +36,32 @@ loaded_scenario load_recorded(const std::string& scenario,
 /// Call it before planning, which a crafted file could otherwise make costly.
 void check_node_count(const recording_file& file, const scenario& recorded);
 
+/// Removes the settings that choose a device from `settings`, and returns them.
+/// They change only the rounding, so a recorded run can continue with them.
+std::vector<std::string>
+take_device_settings(std::vector<std::string>& settings);
+
 /// Rebuilds the plan of a recorded run from the scenario stored in the
 /// recording. Its code must be in `registry` or allowed by `registry.policy`.
+/// @param devices the result of `take_device_settings`
 /// @throws input_error if code is not allowed, the recording has no
 ///   events, the scenario is invalid, or its node count or model layout differs
 ///   from the recording's
 run_plan plan_of(recording_file& file, const components& registry,
-                 setup_phase* setup = nullptr);
+                 setup_phase* setup = nullptr,
+                 const std::vector<std::string>& devices = {});
 
 /// Like `plan_of`, but first verifies the recording's checksums.
 /// @throws data_error if the recording is corrupt
 run_plan checked_plan_of(recording_file& file, const components& registry,
-                         setup_phase& setup);
+                         setup_phase& setup,
+                         const std::vector<std::string>& devices = {});
 
 /// Like `plan_of`, but also accepts a recording without events.
 run_plan plan_without_events_of(recording_file& file,
                                 const components& registry,
-                                setup_phase* setup = nullptr);
+                                setup_phase* setup = nullptr,
+                                const std::vector<std::string>& devices = {});
 
 /// Whether a link can drop or duplicate messages.
 bool has_lossy_links(const run_plan& plan);

@@ -14,6 +14,7 @@
 #include "runtime/os/interrupt.hpp"
 #include "runtime/recording/format/query.hpp"
 #include "runtime/recording/format/recorded_gpu.hpp"
+#include "runtime/recording/format/rounding.hpp"
 #include "runtime/recording/format/stored_snapshot.hpp"
 #include "runtime/recording/replay/divergence.hpp"
 #include "runtime/recording/replay/fork.hpp"
@@ -424,8 +425,8 @@ std::string replay_report::text() const {
       "in the node's snapshot at event {}, {} differs most, by up to {}\n",
       differing_tensor->sequence, differing_tensor->tensor,
       to_text(differing_tensor->largest));
-  if (gpu_obstacle)
-    result += *gpu_obstacle + "\n";
+  if (other_rounding)
+    result += *other_rounding + "\n";
   return result;
 }
 
@@ -450,7 +451,7 @@ replay_report check_replay(recording_file& file, const run_plan& plan,
   report.has_model = plan.facts.has_model;
   if (!resume_at && !report.first)
     run_snapshot_check{file, plan, settings}.add_to(report);
-  report.gpu_obstacle = describe_gpu_obstacle(file);
+  report.other_rounding = describe_other_rounding(file, 0);
   if (auto text = early_end_of(file); !text.empty())
     report.remarks.push_back(std::move(text));
   return report;

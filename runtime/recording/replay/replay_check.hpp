@@ -44,8 +44,8 @@ struct replay_report {
   std::optional<int64_t> faulty_snapshot;
   /// `nullopt` if the node has no snapshot at or after the divergence.
   std::optional<tensor_difference> differing_tensor;
-  /// Explains a divergence if the run was recorded on other hardware.
-  std::optional<std::string> gpu_obstacle;
+  /// Explains a divergence if the run was computed under other rounding.
+  std::optional<std::string> other_rounding;
 
   /// Formats a multi-line report for the user.
   std::string text() const;

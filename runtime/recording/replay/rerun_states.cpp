@@ -13,6 +13,7 @@
 #include "messages/base/printable.hpp"
 #include "runtime/recording/debugger/recorded_event.hpp"
 #include "runtime/recording/format/query.hpp"
+#include "runtime/recording/format/rounding.hpp"
 #include "runtime/recording/replay/job_replay.hpp"
 #include "runtime/recording/replay/recorded_plan.hpp"
 #include "runtime/recording/store/integrity.hpp"
@@ -28,6 +29,20 @@
 namespace caps {
 
 namespace {
+
+/// Whether an event differs only in computed values, and was recorded under
+/// other rounding.
+bool is_explained_by_rounding(recording_file& file, const divergence& found) {
+  if (!found.now)
+    return false;
+  auto expected = found.recorded;
+  expected.digest = found.now->digest;
+  expected.state = found.now->state;
+  expected.loss = found.now->loss;
+  expected.norm = found.now->norm;
+  return differences(expected, *found.now).empty()
+         && describe_other_rounding(file, expected.sequence - 1);
+}
 
 std::vector<double> tensor_elements(const at::Tensor& tensor) {
   auto host = tensor.cpu().to(at::kDouble).contiguous();
@@ -392,7 +407,8 @@ void rerun_states::advance(
     auto gradient = event.kind == event_kind::gradient_ready
                       ? pending_gradient(id)
                       : std::vector<named_tensor>{};
-    if (auto found = rerun_->handle(event))
+    if (auto found = rerun_->handle(event);
+        found && !is_explained_by_rounding(file_, *found))
       throw divergence_error(file_.path(), *found);
     // Cache a state only if the event changed it. The event's row does not show
     // a change of the buffers, so compare them.

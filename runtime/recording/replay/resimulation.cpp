@@ -9,7 +9,6 @@
 #include "messages/base/errors.hpp"
 #include "runtime/engine/planning/intervals.hpp"
 #include "runtime/os/interrupt.hpp"
-#include "runtime/recording/format/recorded_gpu.hpp"
 #include "runtime/recording/replay/recorded_plan.hpp"
 
 #include <fmt/format.h>
@@ -39,9 +38,6 @@ run_end resimulation::run(const run_services& services) {
   }
   if (!divergence_)
     return result;
-  if (auto reason = describe_gpu_obstacle(file_))
-    throw error(fmt::format(
-      "{}; {}", divergence_error(file_.path(), *divergence_).what(), *reason));
   throw divergence_error(file_.path(), *divergence_);
 }
 

@@ -13,6 +13,7 @@
 #include "runtime/recording/replay/recorded_plan.hpp"
 #include "runtime/scenario/overrides.hpp"
 #include "runtime/scenario/source_files.hpp"
+#include "runtime/scenario/writer.hpp"
 
 #include <fmt/format.h>
 
@@ -152,9 +153,9 @@ run_plan extended_plan(recording_file& file, const run_plan& plan,
       "privacy.target_epsilon; set privacy.noise_multiplier in a run that may "
       "be extended",
       key, path));
-  auto loaded = parse_recorded_scenario(file.meta("scenario").value_or(""),
-                                        path + " (scenario)", settings,
-                                        with_sources_of(registry, before));
+  auto loaded
+    = parse_recorded_scenario(to_toml(before), path + " (scenario)", settings,
+                              with_sources_of(registry, before));
   if (const auto& after = loaded.scenario; after.steps < before.steps
                                            || after.rounds < before.rounds
                                            || after.duration < before.duration)

@@ -208,9 +208,9 @@ private:
       fail("the header has application id {:#x}, expected {:#x}",
            static_cast<uint32_t>(file_.application_id()),
            recording_application_id);
-    if (file_.header_version() != recording_version)
+    if (file_.header_version() != file_.version())
       fail("the header has schema version {}, but the meta table has {}",
-           file_.header_version(), recording_version);
+           file_.header_version(), file_.version());
   }
 
   void read_seals() {

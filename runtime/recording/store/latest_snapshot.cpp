@@ -12,6 +12,7 @@
 #include "runtime/engine/snapshots/run_archive.hpp"
 #include "runtime/os/standard_streams.hpp"
 #include "runtime/recording/format/query.hpp"
+#include "runtime/recording/format/state_upgrade.hpp"
 #include "runtime/recording/format/stored_snapshot.hpp"
 #include "runtime/recording/store/run_snapshot_io.hpp"
 
@@ -30,6 +31,9 @@ namespace {
 
 /// The metadata key under which the snapshot file stores its digest.
 constexpr auto snapshot_digest_key = "caps.digest";
+/// Only in a file whose states were upgraded after their reference row was
+/// written: the digest that they have now.
+constexpr auto upgraded_digest_key = "caps.upgraded_digest";
 
 /// The content of a reference row.
 struct snapshot_reference {
@@ -134,9 +138,20 @@ void save_latest_snapshot(const std::filesystem::path& recording,
 void carry_over_latest_snapshot(recording_file& original,
                                 const run_snapshot& snapshot,
                                 const std::filesystem::path& recording) {
-  if (find_reference(original, reference_to(snapshot).digest,
-                     snapshot.position + 1, snapshot.position - 1))
-    save_latest_snapshot(recording, snapshot);
+  query last{original, "SELECT max(id) FROM snapshot WHERE kind = ? AND "
+                       "sequence = ? AND id <= ?"};
+  last.bind(run_state_kind::reference)
+    .bind(snapshot.position)
+    .bind(original.readable().snapshots);
+  auto id = last.first_integer();
+  if (!id)
+    return;
+  auto contents = to_tensor_file(snapshot);
+  auto digest = parse_reference(read_snapshot(original, *id).bytes).digest;
+  contents.metadata[snapshot_digest_key] = digest;
+  if (auto own = reference_to(snapshot).digest; own != digest)
+    contents.metadata[upgraded_digest_key] = own;
+  write_safetensors(recording.string() + latest_snapshot_suffix, contents);
 }
 
 std::optional<run_snapshot> read_latest_snapshot(recording_file& file,
@@ -155,11 +170,23 @@ std::optional<run_snapshot> read_latest_snapshot(recording_file& file,
   if (!row)
     return std::nullopt;
   return unless_corrupt(path, [&] {
-    auto result
-      = to_run_snapshot(read_safetensors(path, checksums::required), path);
+    auto result = to_run_snapshot(
+      upgrade_snapshot_file(read_safetensors(path, checksums::required),
+                            file.version()),
+      path);
+    if (header->metadata.contains(upgraded_digest_key))
+      digest = header->metadata[upgraded_digest_key];
     if (result.nodes.size() != file.nodes().size()
         || reference_to(result).digest != digest)
       throw data_error("the states do not match their reference");
+    auto upgrade = [version = file.version()](auto& state, const char* kind) {
+      state = upgrade_state(std::move(state), kind, version);
+    };
+    upgrade(result.run, run_state_kind::run);
+    for (auto& process : result.processes)
+      upgrade(process.run, run_state_kind::process);
+    for (auto& state : result.nodes)
+      upgrade(state, run_state_kind::node);
     // The digest covers only the states, so take the rest from the recording,
     // whose rows have checksums.
     result.position = row->sequence;

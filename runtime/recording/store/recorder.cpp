@@ -20,6 +20,7 @@
 #include "runtime/os/this_process.hpp"
 #include "runtime/recording/format/query.hpp"
 #include "runtime/recording/format/recorded_gpu.hpp"
+#include "runtime/recording/format/rounding.hpp"
 #include "runtime/recording/store/latest_snapshot.hpp"
 #include "runtime/recording/store/prefix_copy.hpp"
 #include "runtime/recording/store/recording_part.hpp"
@@ -101,9 +102,12 @@ recorder::recorder(recorder_options options, recording_metadata metadata)
     cadence_(count_snapshot_nodes(metadata, options_.nodes),
              options_.snapshots.is_required, options_.client_state_bytes) {
   metadata.meta["level"] = to_text(options_.level);
-  if (options_.original != nullptr)
+  if (options_.original != nullptr) {
     if (auto gpu = continued_gpu(*options_.original))
       metadata.meta[recorded_gpu_key] = *gpu;
+    if (auto boundary = continued_boundary(*options_.original, options_.after))
+      metadata.meta[rounding_boundary_key] = *boundary;
+  }
   if (!options_.part.empty()) {
     metadata.meta["part"] = options_.part;
     metadata.meta["created"] = std::to_string(

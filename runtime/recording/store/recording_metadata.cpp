@@ -5,11 +5,13 @@
 #include "runtime/recording/store/recording_metadata.hpp"
 
 #include "models/nets/numerics_revision.hpp"
+#include "runtime/bridge/forked_executor.hpp"
 #include "runtime/bridge/gpu_reports.hpp"
 #include "runtime/engine/planning/data_metadata.hpp"
 #include "runtime/os/cpu_kernels.hpp"
 #include "runtime/os/version.hpp"
 #include "runtime/recording/format/recorded_gpu.hpp"
+#include "runtime/recording/format/rounding.hpp"
 #include "runtime/recording/format/schema.hpp"
 #include "runtime/scenario/writer.hpp"
 
@@ -78,6 +80,8 @@ recording_metadata recording_metadata_of(const run_plan& plan) {
   meta["numerics"] = numerics_revision;
   if (auto gpu = gpu_in_use(); !gpu.empty())
     meta[recorded_gpu_key] = gpu;
+  if (auto pytorch = executor_pytorch_version(); !pytorch.empty())
+    meta[recorded_pytorch_key] = pytorch;
   meta["scenario"] = to_toml(plan.scenario);
   meta["scenario_name"] = settings.name;
   meta["seed"] = std::to_string(settings.seed);

@@ -12,6 +12,7 @@
 #include "runtime/recording/format/recorded_rows.hpp"
 #include "runtime/reporting/report/csv_reader.hpp"
 #include "runtime/reporting/report/run_summary.hpp"
+#include "runtime/scenario/stored_scenario.hpp"
 #include "runtime/scenario/table_reader.hpp"
 #include "runtime/scenario/toml_file.hpp"
 
@@ -225,7 +226,7 @@ finished_run read_run_folder(const fs::path& folder) {
     return file;
   };
   auto scenario = needed("scenario.toml");
-  result.scenario = text_of_file(scenario);
+  result.scenario = current_scenario(text_of_file(scenario), scenario);
   auto metrics = needed("metrics.csv");
   // The header of metrics.csv reveals the unit of the evaluations.
   for (auto unit :

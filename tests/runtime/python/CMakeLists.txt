@@ -70,8 +70,8 @@ caps_pytest_folder(methods
 caps_pytest_folder(networks
   backpressure devices edge_list network real_network slow_transfers transport)
 caps_pytest_folder(recordings
-  branches checkpoints divergence kept_sources replay result_models saved_runs
-  task_recordings waits)
+  branches checkpoints divergence kept_sources moved_runs released_runs replay
+  result_models saved_runs task_recordings waits)
 caps_pytest_folder(reports
   columns landscape_figures report report_figures study study_file study_rules
   study_results study_slurm time_curves)

@@ -1,9 +1,9 @@
 """Decides whether a trial's directory was made from the same inputs that the trial has now.
 
-Besides its scenario, a trial depends on the program's numerics and on files. The scenario names
-some files, such as plugins and datasets, and the study may declare more. The executors of the
-user's Python code log what it reads to `READS_FILE`; see _executor/user_code/read_log.py. Files are
-compared by content, so touching one changes nothing.
+Besides its scenario, a trial depends on files. The scenario names some, such as plugins and
+datasets, and the study may declare more. The executors of the user's Python code log what it reads
+to `READS_FILE`; see _executor/user_code/read_log.py. Files are compared by content, so touching one
+changes nothing. Another version of the runtime is no reason to repeat a trial.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ from pathlib import Path
 from typing import Any
 
 from .. import _files, _pickled, _program, _scenario
-from .._errors import DataError
+from .._errors import DataError, RunError
 from .._executor.user_code.read_log import file_state
 from .packages import Packages
 from .program import READS_FILE, Queries
@@ -42,7 +42,7 @@ class Inputs:
     """
 
     def __init__(self, queries: Queries, study_folder: Path) -> None:
-        self._program = {"version": queries.version(), "numerics": queries.numerics()}
+        self._queries = queries
         self._study_folder = study_folder.resolve()
         self._digests: dict[tuple[str, int, int, int], str] = {}
         self._packages = Packages()
@@ -52,7 +52,8 @@ class Inputs:
         # In this order, so that old results never stand next to the new inputs.
         for name in (_STAMP_FILE, "scenario.toml", "summary.json", READS_FILE):
             _files.remove(folder / name)
-        _write(folder, {**self._known_inputs(scenario, declared), "python": _python(), "read": {}})
+        files = self._known_inputs(scenario, declared)
+        _write(folder, {"files": files, "python": _python(), "read": {}})
 
     def end(self, folder: Path) -> None:
         """Add the digests of what the run's Python code has read, unless it has changed since."""
@@ -68,18 +69,33 @@ class Inputs:
     def are_unchanged(self, folder: Path, scenario: str, declared: Sequence[str]) -> bool:
         """Return whether the run in `folder`, which may be unfinished, had today's inputs."""
         try:
-            stamp = _files.read_json(folder / _STAMP_FILE)
-            digests, python, reads = stamp.pop("read"), stamp.pop("python"), _reads(folder)
-            earlier = _files.read_text(folder / "scenario.toml")
+            earlier, reads = self.scenario_of(folder, scenario), _reads(folder)
+            if _pickled.without_layout(earlier) != _pickled.without_layout(scenario):
+                return False
+            files = self._known_inputs(earlier, declared)
+            if os.path.lexists(folder / _STAMP_FILE):
+                stamp = _files.read_json(folder / _STAMP_FILE)
+            else:  # a run of schema 9 has no digests, so its inputs must be older than it
+                began = (folder / "scenario.toml").stat().st_mtime
+                older = {file: files[file] for file in files if os.stat(file).st_mtime <= began}
+                stamp = {"files": older, "python": _python(), "read": {}}
+            digests, python = stamp["read"], stamp["python"]
             return (
-                _pickled.without_layout(earlier) == _pickled.without_layout(scenario)
-                and stamp == self._known_inputs(earlier, declared)
+                _by_name(stamp["files"]) == _by_name(files)
                 and (not reads or python == _python())
                 and all(self._is_unchanged(*read, reads[read], digests) for read in reads)
                 and all(self._digest(file) == digest for file, digest in _sources(folder))
             )
-        except (AttributeError, DataError, LookupError, TypeError, ValueError):
+        except (AttributeError, DataError, LookupError, OSError, TypeError, ValueError):
             return False
+
+    def scenario_of(self, folder: Path, scenario: str) -> str:
+        """Return the scenario of the run in `folder`; if it is valid, with today's keys."""
+        stored = _files.read_text(folder / "scenario.toml")
+        if _pickled.without_layout(stored) != _pickled.without_layout(scenario):
+            with suppress(RunError):
+                return self._queries.stored(folder, scenario)
+        return stored
 
     def _is_unchanged(self, kind: str, name: str, states: list, digests: dict[str, Any]) -> bool:
         if (key := f"{kind} {name}") in digests:
@@ -90,8 +106,8 @@ class Inputs:
             return all(state == file_state(name) for state in states)
         return kind == "package"
 
-    def _known_inputs(self, scenario: str, declared: Sequence[str]) -> dict[str, Any]:
-        """Return the program's versions, and the digests of the files that are known in advance."""
+    def _known_inputs(self, scenario: str, declared: Sequence[str]) -> dict[str, str]:
+        """Return the digests of the files that are known in advance."""
         tables = tomllib.loads(scenario)
         tables.pop("name", None)
         # A resolved scenario has absolute paths, in which "{node}" stands for each node's id.
@@ -99,7 +115,7 @@ class Inputs:
         patterns += map(glob.escape, [*_dataset_folders(tables), *declared])
         paths = (path for pattern in patterns for path in glob.glob(pattern))
         files = sorted(file for path in paths for file in self._walk(path))
-        return {**self._program, "files": {file: self._digest(file) for file in files}}
+        return {file: self._digest(file) for file in files}
 
     def _walk(self, path: str) -> Iterator[str]:
         """Yield a file, or the files in a directory, without hidden ones and outputs of runs."""
@@ -163,6 +179,11 @@ def _python() -> list[str]:
     # The interpreters of virtual environments are links to the same file, in different directories.
     places = [os.path.dirname(command), command]
     return [*map(os.path.realpath, places), os.environ.get("PYTHONPATH", ""), os.getcwd()]
+
+
+def _by_name(digests: dict[str, str]) -> list[tuple[str, str]]:
+    """Omit the directories of files, which differ in a project that has moved."""
+    return [(os.path.basename(file), digest) for file, digest in digests.items()]
 
 
 def _write(folder: Path, stamp: dict[str, Any]) -> None:

@@ -129,9 +129,9 @@ class Queries:
     def version(self) -> str:
         return self._ask(kind="version")
 
-    def numerics(self) -> str:
-        """Return the revision that changes whenever the program's results do."""
-        return self._ask(kind="numerics")
+    def stored(self, folder: Path, own: str) -> str:
+        """Return a run's scenario with today's keys and paths. It may name only `own`'s code."""
+        return self._ask(kind="stored", folder=str(folder), toml=own)
 
     def close(self) -> None:
         if self._child:

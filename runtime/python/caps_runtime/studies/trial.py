@@ -166,7 +166,7 @@ class TrialFiles:
         # Otherwise the trial keeps no outcome, and runs again.
         if outcome is None or not outcome.is_final:
             # A run resumes with its own pickles, whose line numbers may no longer be right.
-            has_same_code = _text_or_nothing(trial.folder / "scenario.toml") == trial.scenario
+            has_same_code = self.inputs.scenario_of(trial.folder, trial.scenario) == trial.scenario
             trial.is_partial = has_same_code and self.is_resumable(trial)
         elif (
             outcome.diverged

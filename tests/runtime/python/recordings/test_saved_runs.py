@@ -1,4 +1,4 @@
-"""Committed runs of each protocol family still work, or are refused by their version.
+"""Committed runs of the current schema have today's layout, and replay bit for bit.
 
 A change that fails here also breaks the runs of users: see "Saved runs" in tests/README.md.
 """
@@ -145,13 +145,13 @@ def test_it_has_a_report(sandbox, saved):
 
 @pytest.mark.parametrize("command", ["replay", "resume", "report"])
 @pytest.mark.parametrize("schema", EARLIER)
-def test_an_earlier_version_is_refused_and_left_intact(sandbox, schema, command):
+def test_an_unreleased_version_is_refused_and_left_intact(sandbox, schema, command):
     saved = unpack("peers", sandbox, schema)
     before = {file: file.read_bytes() for file in saved.iterdir()}
-    assert f"this program reads schema {CURRENT}" in sandbox.command(command, "saved", code=3)
+    assert "this program reads the schemas" in sandbox.command(command, "saved", code=3)
     assert {file: file.read_bytes() for file in before} == before
 
 
 def test_the_guide_names_the_current_schema():
     guide = Path(__file__).parents[4] / "runtime/docs/reference/compatibility.md"
-    assert f"It is {CURRENT} in all releases" in " ".join(guide.read_text().split())
+    assert f"This release writes schema {CURRENT}" in " ".join(guide.read_text().split())

@@ -552,7 +552,7 @@ def test_declared_inputs_repeat_their_runs(empty):
     assert repeated_by(run, "data/out") == ["b/seed-1"]
 
 
-def test_changed_data_and_numerics_repeat_their_runs(empty, monkeypatch):
+def test_changed_data_repeats_its_runs(empty):
     data = Path("table.csv")
     data.write_text("a,label\n" + "".join(f"{row},{row % 2}\n" for row in range(50)))
 
@@ -566,8 +566,6 @@ def test_changed_data_and_numerics_repeat_their_runs(empty, monkeypatch):
     data.write_text(data.read_text().replace("49,1", "49,0"))
     os.utime(data, ns=times)
     assert repeated_by(run) == ["b/seed-1"]
-    monkeypatch.setattr(Queries, "numerics", lambda _: "next")
-    assert repeated_by(run) == ["a/seed-1", "b/seed-1"]
 
 
 def test_a_rebuilt_plugin_repeats_only_its_runs(empty):

@@ -112,7 +112,7 @@ TEST_CASE("a file with an unexpected schema is rejected", "[recording_file]") {
              contains("table 'event' does not match the recording schema"));
   CHECK_THAT(refusal_after("UPDATE meta SET value = '1' WHERE key = 'schema'"),
              contains("unsupported recording schema 1")
-               && contains("this program reads schema"));
+               && contains("this program reads the schemas"));
   CHECK_THAT(refusal_after("UPDATE meta SET value = '99' WHERE key = 'schema'"),
              contains("unsupported recording schema 99"));
   CHECK_THAT(refusal_after("UPDATE node SET neighbors = 'all'"),
