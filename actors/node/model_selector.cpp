@@ -118,8 +118,13 @@ void model_selector::reset() {
 }
 
 void model_selector::begin_client_round() {
-  if (!kept_ && keeps_model())
-    kept_ = model_to_keep();
+  if (kept_ || !keeps_model())
+    return;
+  kept_ = model_to_keep();
+  // The node's own count of steps includes those of lost rounds.
+  if (training_.idles() && training_.units_begun() == 0
+      && !config_.is_restarted)
+    kept_->step = -1;
 }
 
 void model_selector::count_step() {

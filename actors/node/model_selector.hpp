@@ -16,7 +16,8 @@ struct reported_model {
   /// local buffers and personal parameters.
   at::Tensor buffers{};
   at::Tensor local{};
-  /// The node's count of steps when the model was complete.
+  /// The node's count of steps when the model was complete. It is negative for
+  /// a client that has yet to complete a round.
   int64_t step = 0;
 };
 

@@ -127,6 +127,8 @@ void node_reporter::add_model(trigger when, evaluation_report& report) {
   auto model = select_model(when);
   if (training_.is_reset()) // the weights were lost with an executor's GPU
     return;
+  if (model.step < 0) // the model is untrained
+    return;
   if (model.weights.defined()) {
     report.weights = to_payload(model.weights);
     report.stamp.version = static_cast<uint64_t>(model.step);

@@ -260,6 +260,9 @@ void client_model::go_offline() {
   progress_.trained_round = before_->trained_round;
   if (privacy_)
     privacy_->cancel_round();
+  // The node reports a round once, so the lost one must not count. The run may
+  // end before the interrupted computation does.
+  owner_.node().begin_round(progress_.trained_round);
   restore_vectors();
   if (!before_->declared.empty()) {
     std::string origin = "the state from before a lost round";
@@ -289,8 +292,6 @@ void client_model::end_lost_round() {
     return;
   restore_vectors(); // the interrupted step may have changed them again
   before_.reset();
-  // The node reports a round once, so the lost one must not count.
-  owner_.node().begin_round(progress_.trained_round);
   owner_.node().end_round();
 }
 

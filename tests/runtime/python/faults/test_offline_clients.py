@@ -209,6 +209,23 @@ def test_a_dropout_that_ends_the_run_is_undone_too(box):
     assert box.weights("out", 1)["fc.bias"] == box.weights("first", 1)["fc.bias"]
 
 
+@pytest.mark.parametrize("kept", ["personal tensors", "state of a role"])
+@pytest.mark.parametrize(
+    ("online", "length"),
+    [
+        ([(1, 0.5, 1.97)], "training.rounds=2"),
+        ([(1, 0, 0.37), (1, 0.5, "inf")], "training.duration=1.2s"),
+    ],
+    ids=["ends the run", "in its next round"],
+)
+def test_a_client_that_has_only_dropped_out_is_not_scored(box, kept, online, length):
+    """Client 1 is the slowest here. Its step is still running when the run ends."""
+    settings = *KEPT[kept], length, "node=[{id=1, slowdown=3}]"
+    train(box, [*(row for row in ALWAYS if row[0] != 1), *online], *settings)
+    assert total(box, "dropouts") == 1
+    assert summary(box)["result"]["nodes"] == [0, 2, 3]
+
+
 @pytest.mark.parametrize("name", ["fedavg", "scaffold"])
 def test_a_dropout_is_called_again_within_its_lost_step(box, name):
     """Client 1 needs 3 s for the one step of a round, and is away for a moment of it."""
