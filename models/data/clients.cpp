@@ -88,15 +88,7 @@ shards partition_by_client(std::span<const int64_t> samples,
       fmt::format("nodes.count: is {}, but data.client_id names {} clients in "
                   "the training data; set nodes.count = {}",
                   nodes, count, count));
-  auto result
-    = group_by_client(samples, clients.train, static_cast<size_t>(count));
-  for (size_t i = 0; i < result.size(); ++i)
-    if (result[i].empty())
-      throw input_error(fmt::format(
-        "client '{}' has no training samples outside the validation split; "
-        "hold out fewer samples",
-        clients.ids[i]));
-  return result;
+  return group_by_client(samples, clients.train, static_cast<size_t>(count));
 }
 
 } // namespace caps

@@ -51,7 +51,7 @@ hold_out_per_client(std::vector<std::vector<int64_t>>& shards, double fraction,
 
 /// Returns one shard of `samples` per client.
 /// @pre `clients.train` is not empty
-/// @throws input_error unless there are `nodes` clients, each with a sample
+/// @throws input_error unless there are `nodes` clients
 std::vector<std::vector<int64_t>>
 partition_by_client(std::span<const int64_t> samples,
                     const client_table& clients, int64_t nodes);

@@ -179,7 +179,7 @@ struct data_source {
   /// The scenario's `data.path`; if empty, `CAPS_DATA_DIR` and the system
   /// directory are searched.
   std::string path;
-  /// Seed of the run, for synthetic data.
+  /// For synthetic data, the run's seed; for files, that of their test split.
   uint64_t seed = 0;
   /// The preprocessing of the initial weights, or null. The parts that fit the
   /// data are reused instead of being fitted again.

@@ -239,6 +239,14 @@ struct task_privacy {
   double clip_norm = 0;
 };
 
+/// The validation set that a task brings besides its training set.
+struct task_validation_set {
+  /// Null if it has none.
+  std::shared_ptr<const dataset> data{};
+  /// If each node has its own set, their numbers of consecutive samples.
+  std::vector<int64_t> node_sizes{};
+};
+
 /// A task with the datasets that it accepts.
 struct loaded_task {
   std::shared_ptr<const task> model;
@@ -249,6 +257,7 @@ struct loaded_task {
   std::optional<task_privacy> privacy{};
   /// The direction of each metric that declares one.
   std::map<std::string, bool> higher_is_better{};
+  task_validation_set validation{};
 };
 
 } // namespace caps

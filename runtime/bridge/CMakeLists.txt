@@ -44,9 +44,10 @@ set(package ${PROJECT_SOURCE_DIR}/runtime/python/caps_runtime)
 set(embed ${PROJECT_SOURCE_DIR}/cmake/caps_embed_executor.cmake)
 set(archive ${CMAKE_CURRENT_BINARY_DIR}/executor_archive.cpp)
 set(executor_files
-  __init__.py devices.py errors.py linux.py
-  data/__init__.py data/datasets.py data/loader.py data/overlap.py
-  data/prefetch.py data/samplers.py data/shard_checks.py data/streams.py
+  __init__.py devices.py errors.py linux.py names.py
+  data/__init__.py data/augmentation.py data/datasets.py data/loader.py
+  data/overlap.py data/prefetch.py data/samplers.py data/shard_checks.py
+  data/streams.py
   evaluation/__init__.py evaluation/accumulator.py
   evaluation/evaluation_dry_run.py evaluation/whole_set.py
   model/__init__.py model/adapters.py model/attributes.py model/buffers.py

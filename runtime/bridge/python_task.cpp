@@ -237,26 +237,32 @@ std::string inline_table_to_json(const std::string& text) {
 python_executor_config task_executor_config(const scenario& scenario) {
   auto servers = scenario.protocol.factory()->servers();
   auto splits_optimizer = servers.servers > 1 || scenario.tensors != "{}";
-  return {.settings = {.seed = scenario.seed,
-                       .nodes = scenario.nodes,
-                       .batch_size = scenario.batch_size,
-                       .dtype = scenario.dtype,
-                       .autocast = scenario.task.autocast,
-                       .init_from = scenario.init_from,
-                       .entry_point = scenario.task.python,
-                       .options = inline_table_to_json(scenario.task.arguments),
-                       .node_sizes = scenario.node_sizes,
-                       .drop_last = scenario.drop_last,
-                       .accumulation_steps = scenario.accumulation_steps,
-                       .privacy_level = scenario.privacy.level,
-                       .noises_uploads = scenario.privacy.noise_at == "clients",
-                       .splits_optimizer = splits_optimizer,
-                       .is_federated = servers.rounds.has_value(),
-                       .saves_frozen = scenario.checkpoint_tensors == "all",
-                       .device_slot = own_device_share().slot(0)},
-          .heap = std::make_shared<shared_heap>(),
-          .sources = scenario.sources,
-          .timeout = scenario.task.timeout};
+  auto checks_holdouts = !scenario.splits_by_run(); // a stored run must open
+  return {
+    .settings
+    = {.seed = scenario.seed,
+       .nodes = scenario.nodes,
+       .batch_size = scenario.batch_size,
+       .dtype = scenario.dtype,
+       .autocast = scenario.task.autocast,
+       .init_from = scenario.init_from,
+       .entry_point = scenario.task.python,
+       .options = inline_table_to_json(scenario.task.arguments),
+       .node_sizes = scenario.node_sizes,
+       .drop_last = scenario.drop_last,
+       .accumulation_steps = scenario.accumulation_steps,
+       .privacy_level = scenario.privacy.level,
+       .noises_uploads = scenario.privacy.noise_at == "clients",
+       .splits_optimizer = splits_optimizer,
+       .is_federated = servers.rounds.has_value(),
+       .saves_frozen = scenario.checkpoint_tensors == "all",
+       .device_slot = own_device_share().slot(0),
+       .holds_out_validation
+       = checks_holdouts && (scenario.validation > 0 || scenario.folds > 0),
+       .holds_out_tests = checks_holdouts && scenario.client_holdout > 0},
+    .heap = std::make_shared<shared_heap>(),
+    .sources = scenario.sources,
+    .timeout = scenario.task.timeout};
 }
 
 } // namespace
@@ -292,10 +298,16 @@ loaded_task start_python_task(const scenario& scenario) {
   if (description.test)
     data.test = std::make_shared<remote_dataset>(description, "test",
                                                  scenario.task.python);
+  if (const auto& own = description.validation)
+    result.validation = {std::make_shared<remote_dataset>(
+                           description, "validation", scenario.task.python),
+                         own->node_sizes};
   // If the run will evaluate, find errors in that code before training.
-  if (data.test != nullptr || scenario.validation > 0 || scenario.folds > 0
-      || scenario.client_holdout > 0)
-    model->try_evaluation(data.test != nullptr ? "test" : "train",
+  if (description.test || description.validation || scenario.validation > 0
+      || scenario.folds > 0 || scenario.client_holdout > 0)
+    model->try_evaluation(description.test         ? "test"
+                          : description.validation ? "validation"
+                                                   : "train",
                           scenario.evaluation_batch_size, result);
   data.node_sizes = description.train.node_sizes;
   if (!description.test)

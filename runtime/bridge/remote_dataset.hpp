@@ -20,9 +20,9 @@ namespace caps {
 /// throws.
 class remote_dataset final : public dataset {
 public:
-  /// @param split "train" or "test"
+  /// @param split "train", "validation" or "test"
   /// @param origin names the data's source in errors
-  /// @param pool null for the test split, which makes no requests
+  /// @param pool null for the other splits than "train", which make no requests
   /// @param has_private_samples whether a node's samples may exist only on its
   ///   own host
   remote_dataset(const task_wire::description& description, std::string split,
@@ -32,8 +32,9 @@ public:
     : split_(std::move(split)), origin_(std::move(origin)),
       pool_(std::move(pool)), is_private_(has_private_samples) {
     auto is_train = split_ == "train";
-    const auto& described
-      = is_train ? description.train : description.test.value();
+    const auto& described = is_train           ? description.train
+                            : split_ == "test" ? description.test.value()
+                                               : description.validation.value();
     size_ = described.size;
     digest_ = described.digest;
     shape_.has_perplexity = description.has_perplexity;

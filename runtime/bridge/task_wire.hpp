@@ -50,6 +50,10 @@ struct settings {
   bool saves_frozen = true;
   /// Selects a GPU (see `device_share`), and must not affect results.
   uint64_t device_slot = 0;
+  /// Whether the scenario holds out training samples for validation or testing,
+  /// so that the executor must check that they are not augmented.
+  bool holds_out_validation = false;
+  bool holds_out_tests = false;
 };
 
 /// The reply to `load`.
@@ -100,7 +104,7 @@ struct frozen_tensor {
   std::vector<int64_t> shape{};
 };
 
-/// The training set or the test set.
+/// The training, validation or test set.
 struct split_description {
   int64_t size = 0;
   uint64_t digest = 0;
@@ -154,6 +158,7 @@ struct description {
   std::vector<frozen_tensor> frozen{};
   std::vector<part> parts{};
   split_description train{};
+  std::optional<split_description> validation{};
   std::optional<split_description> test{};
   loader_description loader{};
   bool has_perplexity = false;

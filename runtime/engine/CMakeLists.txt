@@ -37,7 +37,8 @@ caps_sources(engine GROUP planning
   planning/scenario_change.cpp
   planning/step_probe.cpp
   planning/target_plan.cpp
-  planning/training_plan.cpp)
+  planning/training_plan.cpp
+  planning/validation_split.cpp)
 
 caps_sources(engine GROUP execution
   execution/real_compute.cpp

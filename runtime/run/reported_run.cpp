@@ -425,6 +425,10 @@ void add_weight_writers(const run_plan& plan, const report_options& options,
   const auto& out = options.out;
   auto run_metadata = data_metadata(plan);
   run_metadata["scenario"] = plan.scenario.name;
+  if (run_metadata.contains(data_digest_key)
+      && plan.scenario.task.python.empty())
+    run_metadata[split_seed_key]
+      = std::to_string(plan.scenario.held_out_seed());
   if (plan.facts.has_weights)
     all.watch(all.add<weight_files>(plan, out, run_metadata));
   if (intervals_of(plan).checkpoint > 0 || plan.scenario.checkpoint_best)
@@ -590,7 +594,7 @@ exit_code run_and_report(const run_plan& plan, const run_settings& settings,
 
   // Prepare the directory. Earlier results stay in a backup until
   // `output_committer` sees the nodes run, so a failed start loses nothing.
-  load_client_test_sets(plan);
+  load_held_out_samples(plan);
   output_directory results{out, options.force};
   // A resumed run writes these files only at its end. It keeps the earlier ones
   // until then, so that the directory has weights whenever the run is killed.

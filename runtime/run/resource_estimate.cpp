@@ -112,7 +112,8 @@ double evaluated_samples(const run_plan& plan) {
                   ? 1
                   : measured + (scenario.evaluation_mean_model ? 1 : 0);
   return static_cast<double>(evaluation_count(plan) * models)
-         * static_cast<double>(test + std::ssize(plan.validation_samples));
+         * static_cast<double>(
+           test + std::ssize(plan.result.validation.common.indices));
 }
 
 // -- snapshots ----------------------------------------------------------------

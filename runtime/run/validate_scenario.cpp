@@ -273,7 +273,8 @@ sample_counts samples_of(const run_plan& plan) {
   const auto& streams = plan.data.train->loading().stream_sizes;
   return {streams.empty() ? plan.data.train->size() - held_out
                           : std::reduce(streams.begin(), streams.end()),
-          held_out, plan.data.test ? plan.data.test->size() : 0};
+          std::ssize(plan.result.validation.common.indices),
+          plan.data.test ? plan.data.test->size() : 0};
 }
 
 /// The samples of each class, by node; empty if the classes are unknown.

@@ -616,6 +616,14 @@ loaded_scenario read_layers(std::string_view text, const std::string& origin,
     default_to_time_schedule(result, written_unit);
   else if (result.scenario.steps > 0 && !keeps_epochs)
     default_schedule_unit(result, "step");
+  // A run that was stored without the key keeps its split, and so does a fork
+  // of it with another seed.
+  if (result.locations.recorded() && !source["data"]["split_seed"]
+      && source.contains("data"))
+    result.scenario.split_seed = -1;
+  if (parent != nullptr && result.scenario.splits_by_run()
+      && result.scenario.seed != parent->seed)
+    result.scenario.split_seed = parent->seed;
   // A task's model may be of any size. Only its training batches are known to
   // fit in memory, so evaluations default to that batch size.
   if (auto& parsed = result.scenario;

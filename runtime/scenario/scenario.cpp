@@ -72,7 +72,8 @@ void scenario::visit(scenario_visitor& visitor) {
   visitor.table("", "General settings.", [this](option_visitor& keys) {
     keys.text("name", name, "name of the run; defaults to the file name");
     keys.integer("seed", seed, {.min = 0},
-                 "seed for all randomness in the run");
+                 "seed for all randomness in the run, except for which samples "
+                 "are held out (data.split_seed)");
     keys.choice(
       "cpu_kernels", cpu_kernels, {"native", "portable"},
       "native: the fastest kernels for this CPU, with machine-dependent "
@@ -182,6 +183,10 @@ void scenario::visit(scenario_visitor& visitor) {
                               "folds already determines the validation split");
       else
         keys.mark_conflicting("fold", "folds is 0");
+      keys.integer("split_seed", split_seed, {.min = -1},
+                   "seed that decides which samples are held out for testing "
+                   "and validation; -1: the run's seed, as in runs that were "
+                   "stored without this key");
       keys.integer(
         "crop_padding", crop_padding, {.min = 0, .max = 64},
         "augmentation: zero padding on each side before a random crop "

@@ -111,6 +111,15 @@ struct node_fault {
 struct scenario {
   explicit scenario(const components& registry);
 
+  /// Whether samples are held out as in the runs that were stored without
+  /// `data.split_seed`: by the run's seed, and the validation samples first.
+  bool splits_by_run() const noexcept { return split_seed < 0; }
+
+  /// The seed that decides which samples are held out.
+  uint64_t held_out_seed() const noexcept {
+    return static_cast<uint64_t>(splits_by_run() ? seed : split_seed);
+  }
+
   std::string name;
   int64_t seed = 1;
   std::string cpu_kernels = "native";
@@ -145,6 +154,8 @@ struct scenario {
   int64_t validation = 0;
   int64_t folds = 0;
   int64_t fold = 0;
+  /// See `held_out_seed`.
+  int64_t split_seed = 1;
   int64_t crop_padding = 0;
   bool flip = false;
   component<partition_factory> partition;

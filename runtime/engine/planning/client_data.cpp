@@ -22,11 +22,12 @@ client_test_sets take_client_test_sets(const scenario& scenario,
   const auto& clients = task.data.clients;
   client_test_sets result;
   if (scenario.client_holdout > 0) {
-    random_stream stream{static_cast<uint64_t>(scenario.seed), no_node,
-                         "holdout"};
+    random_stream stream{scenario.held_out_seed(), no_node, "holdout"};
     result
       = {task.data.train,
          hold_out_per_client(node_shards, scenario.client_holdout, stream)};
+    for (const auto& own : result.samples)
+      result.held_out.insert(result.held_out.end(), own.begin(), own.end());
   } else {
     result
       = {task.data.test, group_by_client(clients.test, clients.ids.size())};
@@ -46,17 +47,20 @@ client_test_sets take_client_test_sets(const scenario& scenario,
   return result;
 }
 
-void load_client_test_sets(const run_plan& plan) {
-  const auto& data = plan.client_tests.data;
+void load_held_out_samples(const run_plan& plan) {
+  const auto& data = plan.data.train;
+  auto has_tests = !plan.client_tests.held_out.empty();
   // Only data that each node stores on its own host is not loaded yet.
-  if (data == nullptr || !data->is_private())
+  if ((!has_tests && plan.validation_samples.empty()) || !data->is_private())
     return;
   try {
     for (int64_t node = 0; node < plan.scenario.nodes; ++node)
       data->load_node(node);
   } catch (const error& e) {
-    throw error(fmt::format("evaluation.client_holdout: the head must read "
-                            "the data of all nodes: {}",
+    throw error(fmt::format("{}: the head must read the data of all nodes: {}",
+                            has_tests ? "evaluation.client_holdout"
+                            : plan.scenario.folds > 0 ? "data.folds"
+                                                      : "data.validation",
                             message_of(e)),
                 e.code());
   }

@@ -15,9 +15,9 @@ client_test_sets take_client_test_sets(const scenario& scenario,
                                        shards& node_shards,
                                        const source_map& locations);
 
-/// Loads the nodes' own data files into this process, if per-client evaluation
-/// reads held-out samples from them.
+/// Loads the nodes' own data files into this process, if the evaluation reads
+/// held-out test or validation samples from them.
 /// @throws error if one of these files is on another host
-void load_client_test_sets(const run_plan& plan);
+void load_held_out_samples(const run_plan& plan);
 
 } // namespace caps

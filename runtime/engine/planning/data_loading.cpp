@@ -151,8 +151,6 @@ void check_data_loading(const scenario& scenario, const task_plan& task,
   if (!train.loading().stream_sizes.empty()) {
     constexpr auto no_indices
       = "the samples of a stream have no indices; remove this key";
-    locations.refuse_if(scenario.validation > 0, "data.validation", no_indices);
-    locations.refuse_if(scenario.folds > 0, "data.folds", no_indices);
     locations.refuse_if(scenario.samples_per_node > 0, "data.samples_per_node",
                         no_indices);
     locations.refuse_if(scenario.client_holdout > 0,

@@ -26,6 +26,11 @@ std::string split_digest(const std::shared_ptr<const dataset>& split,
 
 } // namespace
 
+std::string data_digest(const dataset_pair& data) {
+  return fmt::format("{}-{}", split_digest(data.train, data.clients.train),
+                     split_digest(data.test));
+}
+
 file_metadata data_metadata(const run_plan& plan) {
   file_metadata result;
   if (!plan.facts.has_model)
@@ -38,9 +43,7 @@ file_metadata data_metadata(const run_plan& plan) {
   if (disclosures.allows(disclosure::data_digests)
       && (!plan.scenario.task.python.empty()
           || plan.scenario.data.factory()->reads_files()))
-    result[data_digest_key]
-      = fmt::format("{}-{}", split_digest(data.train, data.clients.train),
-                    split_digest(data.test));
+    result[data_digest_key] = data_digest(data);
   return result;
 }
 

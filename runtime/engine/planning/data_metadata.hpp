@@ -21,6 +21,12 @@ inline constexpr auto preprocessing_key = "preprocessing";
 /// The hexadecimal digests of the two splits, as "TRAIN-TEST".
 inline constexpr auto data_digest_key = "data_digest";
 
+/// In a weights file, the `scenario::held_out_seed` of a dataset's files.
+inline constexpr auto split_seed_key = "split_seed";
+
+/// Returns the value of `data_digest_key`.
+std::string data_digest(const dataset_pair& data);
+
 /// The entries that tie results to the data of `plan`. Generated data has no
 /// digest, because the scenario determines it.
 file_metadata data_metadata(const run_plan& plan);

@@ -14,6 +14,7 @@
 #include "runtime/engine/planning/privacy_plan.hpp"
 #include "runtime/engine/planning/program_plan.hpp"
 #include "runtime/engine/planning/target_plan.hpp"
+#include "runtime/engine/planning/validation_split.hpp"
 
 #include <fmt/format.h>
 
@@ -94,11 +95,56 @@ shards partition_samples(const scenario& scenario, const dataset_pair& data,
     if (data.train->loading().is_aligned)
       return shards(static_cast<size_t>(scenario.nodes),
                     {samples.begin(), samples.end()});
-    random_stream stream{static_cast<uint64_t>(scenario.seed), no_node,
-                         "partition"};
+    // With a holdout, the shards decide which samples are test samples.
+    random_stream stream{scenario.client_holdout > 0
+                           ? scenario.held_out_seed()
+                           : static_cast<uint64_t>(scenario.seed),
+                         no_node, "partition"};
     return scenario.partition.factory()->make(
       {*data.train, samples, scenario.nodes}, stream);
   });
+}
+
+/// Like `partition_samples`, for the samples outside the validation split. If
+/// these are too few for [partition], it divides all samples.
+shards partition_without_validation(const scenario& scenario,
+                                    const dataset_pair& data,
+                                    std::span<const int64_t> samples,
+                                    const source_map& locations) {
+  try {
+    return partition_samples(scenario, data, samples, locations);
+  } catch (const input_error&) {
+    return partition_samples(scenario, data, all_samples(data.train->size()),
+                             locations);
+  }
+}
+
+/// Refuses keys that hold out validation samples where that is impossible.
+void check_validation_keys(const scenario& scenario, const task_plan& task,
+                           const source_map& locations) {
+  locations.refuse_if(scenario.folds > 0 && task.validation.data != nullptr,
+                      "data.folds",
+                      "all folds would be equal, because the task has its own "
+                      "validation set; remove this key or Task.validation");
+  if (!holds_out_validation(scenario, task))
+    return;
+  const auto& train = *task.data.train;
+  auto refuse_if = [&](bool is_wrong, std::string_view reason) {
+    locations.refuse_if(
+      is_wrong, scenario.folds > 0 ? "data.folds" : "data.validation",
+      fmt::format("{}; instead, give a Python task its own validation set as "
+                  "Task.validation",
+                  reason));
+  };
+  refuse_if(train.size() == 0, "the task has no training set");
+  refuse_if(!train.loading().stream_sizes.empty(),
+            "the samples of a stream have no indices");
+  refuse_if(!has_whole_samples(task),
+            "the task's data is aligned, but no node has whole rows to "
+            "validate on");
+  refuse_if(train.is_private() && scenario.privacy.is_enabled(),
+            "validation metrics have no noise, so they would reveal the nodes' "
+            "private samples");
 }
 
 } // namespace
@@ -114,6 +160,7 @@ task_plan plan_task(loaded_scenario& loaded) {
   auto source = load_task(scenario, locations);
   result.model = std::move(source.model);
   result.data = std::move(source.data);
+  result.validation = std::move(source.validation);
   result.optimizers = std::move(source.optimizers);
   result.directions = std::move(source.higher_is_better);
   if (source.needs_float64)
@@ -126,7 +173,9 @@ task_plan plan_task(loaded_scenario& loaded) {
     check_timing_only(scenario, result.describe_model(), locations);
     result.model = make_timing_task(result.model);
     result.data.test = nullptr;
+    result.validation = {};
   }
+  check_validation_keys(scenario, result, locations);
   check_data_loading(scenario, result, locations);
   check_node_count(scenario, result, locations);
   check_sample_count(scenario, result, locations);
@@ -136,17 +185,37 @@ task_plan plan_task(loaded_scenario& loaded) {
 
 data_plan plan_data(const scenario& scenario, task_plan task,
                     const source_map& locations) {
-  if (task.model == nullptr)
-    return {std::move(task)};
+  data_plan result{std::move(task)};
+  if (result.model == nullptr)
+    return result;
+  const auto& data = result.data;
+  auto holds_out = holds_out_validation(scenario, result);
   auto split = locations.locate("data.validation", [&] {
-    return validation_split(scenario, task.data.train->size());
+    return holds_out ? validation_split(scenario, data.train->size())
+                     : held_out{};
   });
-  auto node_shards
-    = partition_samples(scenario, task.data, split.train, locations);
-  auto client_tests
-    = take_client_test_sets(scenario, task, node_shards, locations);
-  return {std::move(task), std::move(split.validation), std::move(node_shards),
-          std::move(client_tests)};
+  // The clients' test samples must not depend on the validation set, or tuning
+  // would use the test samples of the final runs.
+  auto has_tests_first
+    = scenario.client_holdout > 0 && !scenario.splits_by_run();
+  auto has_owners = !data.clients.train.empty() || !data.node_sizes.empty();
+  result.node_shards
+    = holds_out && !has_tests_first && !has_owners
+        ? partition_without_validation(scenario, data, split.train, locations)
+        : partition_samples(scenario, data, all_samples(data.train->size()),
+                            locations);
+  auto take_tests = [&] {
+    result.client_tests
+      = take_client_test_sets(scenario, result, result.node_shards, locations);
+  };
+  if (has_tests_first)
+    take_tests();
+  if (holds_out)
+    locations.locate("data.validation",
+                     [&] { take_validation_samples(scenario, result); });
+  if (!has_tests_first)
+    take_tests();
+  return result;
 }
 
 } // namespace caps

@@ -13,7 +13,7 @@ namespace caps {
 /// @throws data_error if data is missing or corrupt
 task_plan plan_task(loaded_scenario& loaded);
 
-/// Splits off the validation set, partitions the other samples, and selects
+/// Partitions the training samples, and holds out the validation samples and
 /// each client's test samples.
 /// @throws input_error with the source location of an invalid key
 data_plan plan_data(const scenario& scenario, task_plan task,

@@ -394,7 +394,7 @@ void find_task_conflicts(const run_plan& plan, source_map& locations) {
   }
   warn_ineffective("data", "the task provides the data",
                    {"data.samples_per_node", "data.validation", "data.folds",
-                    "data.fold", "data.node_sizes"});
+                    "data.fold", "data.split_seed", "data.node_sizes"});
   warn_ineffective("model", "the task provides the model",
                    {"model.init_from", "model.init_from_digest", "model.dtype",
                     "model.device", "model.parameter_roles", "model.tensors"});
@@ -470,6 +470,15 @@ findings find_ineffective_keys(const run_plan& plan, source_map locations) {
       "all shards already have the same weight");
   warn_ineffective("data.fit_on_validation", plan.validation_samples.empty(),
                    "there is no validation split");
+  warn_ineffective("data.validation", plan.validation.data != nullptr,
+                   "Task.validation is the validation set");
+  auto may_split_files
+    = scenario.task.python.empty() && scenario.data.factory()->reads_files();
+  warn_ineffective(
+    "data.split_seed",
+    !locations.recorded() && !may_split_files && plan.validation_samples.empty()
+      && scenario.client_holdout == 0 && scenario.test_samples == 0,
+    "no samples are held out");
   warn_ineffective("partition", reads_node_files(scenario),
                    "data.node_path provides the data of each node");
   warn_ineffective("partition", !plan.data.clients.train.empty(),

@@ -7,12 +7,14 @@
 #include "messages/base/errors.hpp"
 #include "messages/base/file_digest.hpp"
 #include "models/data/private_data.hpp"
+#include "models/io/safetensors.hpp"
 #include "models/io/weights.hpp"
 #include "models/tensor/memory.hpp"
 #include "models/training/native_task.hpp"
 #include "runtime/bridge/python_task.hpp"
 #include "runtime/engine/planning/data_metadata.hpp"
 #include "runtime/engine/planning/node_data.hpp"
+#include "runtime/engine/planning/validation_split.hpp"
 #include "runtime/scenario/parameter_roles.hpp"
 #include "runtime/scenario/source_files.hpp"
 #include "runtime/scenario/tensor_policies.hpp"
@@ -24,6 +26,7 @@
 
 #include <algorithm>
 #include <cctype>
+#include <charconv>
 #include <filesystem>
 #include <utility>
 
@@ -94,6 +97,30 @@ dataset_pair read_scenario_data(const scenario& scenario,
   }
 }
 
+/// Refuses initial weights that were trained on another random split of the
+/// same file, and thus on most of this run's test samples.
+void check_split_of_weights(const scenario& scenario, data_source source,
+                            const dataset_pair& data) {
+  if (scenario.splits_by_run() || !scenario.node_path.empty()
+      || !scenario.data.factory()->reads_files())
+    return;
+  auto saved = read_safetensors_header(scenario.init_from,
+                                       checksums::verified_if_present)
+                 .metadata;
+  // A file without the entry was split by its run's seed. Try the present one.
+  source.seed = static_cast<uint64_t>(scenario.seed);
+  const auto& text = saved[split_seed_key];
+  std::from_chars(text.data(), text.data() + text.size(), source.seed);
+  const auto& digest = saved[data_digest_key];
+  if (source.seed != scenario.held_out_seed() && !digest.empty()
+      && digest != data_digest(data)
+      && digest == data_digest(read_scenario_data(scenario, source)))
+    throw input_error(fmt::format(
+      "model.init_from: {} was trained on another split of the same data, and "
+      "thus on this run's test samples; set data.split_seed = {}",
+      scenario.init_from, source.seed));
+}
+
 /// Loads [data] with the preprocessing of the initial weights, if any.
 dataset_pair load_scenario_data(const scenario& scenario,
                                 const source_map& locations) {
@@ -103,11 +130,17 @@ dataset_pair load_scenario_data(const scenario& scenario,
                    ? saved_preprocessing(scenario.init_from)
                    : nullptr;
     data_source source{
-      scenario.data_path, static_cast<uint64_t>(scenario.seed),
+      scenario.data_path,
+      scenario.data.factory()->reads_files()
+        ? scenario.held_out_seed()
+        : static_cast<uint64_t>(scenario.seed),
       std::move(saved),
       [&](int64_t size) { return validation_split(scenario, size).train; },
       scenario.dtype == "float64" ? at::kDouble : at::kFloat};
-    return read_scenario_data(scenario, source);
+    auto data = read_scenario_data(scenario, source);
+    if (source.saved != nullptr)
+      check_split_of_weights(scenario, source, data);
+    return data;
   });
 }
 
@@ -190,14 +223,6 @@ at::Tensor common_weights(const scenario& scenario, const task& model) {
 }
 
 } // namespace
-
-held_out validation_split(const scenario& scenario, int64_t size) {
-  random_stream stream{static_cast<uint64_t>(scenario.seed), no_node,
-                       "validation"};
-  return scenario.folds > 0
-           ? hold_out_fold(size, scenario.folds, scenario.fold, stream)
-           : hold_out(size, scenario.validation, stream);
-}
 
 loaded_task load_task(const scenario& scenario, const source_map& locations) {
   check_private_data_keys(scenario, locations);

@@ -1,15 +1,11 @@
 #pragma once
 
-#include "models/data/partition.hpp"
 #include "models/training/task.hpp"
 #include "runtime/scenario/reader.hpp"
 
 // Loads the task of a scenario: a built-in model and dataset, or a Python task.
 
 namespace caps {
-
-/// Divides `size` training samples by `data.validation` or `data.folds`.
-held_out validation_split(const scenario& scenario, int64_t size);
 
 /// Loads the data, model and initial weights that a scenario selects. This
 /// executes the code of a Python task.

@@ -20,8 +20,7 @@
 namespace caps {
 
 stopping_config stopping_of(const run_plan& plan) {
-  return {plan.scenario.stopping, plan.metrics,
-          !plan.validation_samples.empty()};
+  return {plan.scenario.stopping, plan.metrics, plan.has_validation()};
 }
 
 metric_names declared_metrics(const run_plan& plan) {
@@ -35,9 +34,8 @@ metric_names declared_metrics(const run_plan& plan) {
 }
 
 metric_names probe_metrics(const run_plan& plan) {
-  auto samples = plan.validation_samples.empty()
-                   ? plan.result.test.common
-                   : sample_set{plan.data.train, plan.validation_samples};
+  auto samples = plan.has_validation() ? plan.result.validation.common
+                                       : plan.result.test.common;
   if (samples.indices.empty() || samples.data->shape().classes > 0)
     return declared_metrics(plan);
   const auto& training = plan.training;

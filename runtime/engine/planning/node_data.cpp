@@ -66,10 +66,6 @@ void check_private_data_keys(const scenario& scenario,
     "data.node_sizes",
     fmt::format("has {} entries, expected one for each of the {} nodes",
                 scenario.node_sizes.size(), scenario.nodes));
-  constexpr auto on_head = "the head would need the nodes' private samples; "
-                           "remove this key";
-  locations.refuse_if(scenario.validation > 0, "data.validation", on_head);
-  locations.refuse_if(scenario.folds > 0, "data.folds", on_head);
   locations.refuse_if(
     scenario.departed_data == "redistribute", "membership.data",
     "private samples cannot move to other nodes; use \"keep\"");

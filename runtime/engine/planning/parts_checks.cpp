@@ -68,10 +68,6 @@ void check_parts(const scenario& scenario, const task_plan& task,
            "faults that crash a node for good");
     refuse("evaluation.client_holdout", scenario.client_holdout > 0,
            "each node would hold out other rows; remove this key");
-    refuse(scenario.folds > 0 ? "data.folds" : "data.validation",
-           !sizes.empty() && (scenario.validation > 0 || scenario.folds > 0),
-           "no node has whole rows to validate on; pass one dataset with all "
-           "columns as Task.train");
   }
 }
 

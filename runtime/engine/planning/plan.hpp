@@ -36,6 +36,8 @@ struct client_test_sets {
   /// Indices into `data` by client, possibly empty. Client i is node i; further
   /// clients have no training samples.
   shards samples;
+  /// All training samples that are held out, also those that are not scored.
+  std::vector<int64_t> held_out{};
 };
 
 /// The part of a plan that the task provides. For a launched program, which
@@ -50,6 +52,7 @@ struct task_plan {
   at::ScalarType dtype = at::kFloat;
   /// The direction of each metric for which the task declares one.
   metric_directions directions;
+  task_validation_set validation{};
 
   /// Describes `model`. If that is null, the description has no tensors.
   const task_description& describe_model() const {
@@ -67,6 +70,12 @@ struct data_plan : task_plan {
   shards node_shards{};
   /// Empty without `evaluation.per_client`.
   client_test_sets client_tests{};
+  /// The `validation_samples` that were taken from each node's shard.
+  shards validation_shards{};
+
+  bool has_validation() const {
+    return validation.data != nullptr || !validation_samples.empty();
+  }
 };
 
 /// A validated scenario with everything needed to spawn its nodes: partitioned

@@ -9,7 +9,6 @@
 #include "runtime/engine/planning/data_loading.hpp"
 #include "runtime/engine/planning/data_metadata.hpp"
 #include "runtime/engine/planning/key_checks.hpp"
-#include "runtime/engine/planning/loaded_task.hpp"
 #include "runtime/engine/planning/metric_probe.hpp"
 #include "runtime/engine/planning/objective_bias.hpp"
 #include "runtime/engine/planning/optimizer_plan.hpp"
@@ -61,8 +60,9 @@ void warn_of_unassigned_classes(const run_plan& plan, findings& found) {
   const auto& data = *plan.data.train;
   if (data.labels().empty())
     return;
-  auto unassigned
-    = class_histogram(data, validation_split(plan.scenario, data.size()).train);
+  auto unassigned = class_histogram(data, all_samples(data.size()));
+  for (auto i : plan.validation_samples)
+    --unassigned[static_cast<size_t>(data.labels()[static_cast<size_t>(i)])];
   for (const auto& shard : plan.node_shards)
     for (auto i : shard)
       unassigned[static_cast<size_t>(data.labels()[static_cast<size_t>(i)])]

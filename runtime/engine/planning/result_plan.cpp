@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <numeric>
 #include <set>
 #include <utility>
 
@@ -34,23 +35,17 @@ std::vector<sample_set> own_test_sets(const data_plan& plan) {
                       group_by_client(clients.test, clients.ids.size()));
 }
 
-/// Returns each node's own validation samples. The validation set is split off
-/// before [partition] applies, so its samples have owners only if the data
-/// names them.
+/// Returns each node's own validation samples. Usually, the validation set is
+/// split off before [partition] applies, so that its samples have no owners.
 std::vector<sample_set> own_validation_sets(const data_plan& plan) {
-  const auto& held_out = plan.validation_samples;
-  const auto& clients = plan.data.clients;
-  if (!clients.train.empty())
-    return sets_by_node(
-      plan, plan.data.train,
-      group_by_client(held_out, clients.train, clients.ids.size()));
+  if (plan.validation.data == nullptr)
+    return sets_by_node(plan, plan.data.train, plan.validation_shards);
   shards samples;
-  for (int64_t first = 0; auto size : plan.data.node_sizes) {
-    samples.emplace_back(std::ranges::lower_bound(held_out, first),
-                         std::ranges::lower_bound(held_out, first + size));
-    first += size;
+  for (int64_t first = 0; auto size : plan.validation.node_sizes) {
+    auto& own = samples.emplace_back(static_cast<size_t>(size));
+    std::iota(own.begin(), own.end(), std::exchange(first, first + size));
   }
-  return sets_by_node(plan, plan.data.train, std::move(samples));
+  return sets_by_node(plan, plan.validation.data, std::move(samples));
 }
 
 } // namespace
@@ -60,8 +55,7 @@ void limit_test_samples(const scenario& scenario,
   auto requested = static_cast<size_t>(scenario.test_samples);
   if (requested == 0 || requested >= indices.size())
     return;
-  random_stream stream{static_cast<uint64_t>(scenario.seed), no_node,
-                       "test samples"};
+  random_stream stream{scenario.held_out_seed(), no_node, "test samples"};
   stream.shuffle(std::span{indices});
   indices.resize(requested);
   std::ranges::sort(indices);
@@ -89,6 +83,8 @@ result_models plan_result(const scenario& scenario, const data_plan& samples,
       owners.insert(static_cast<node_id>(owner));
   result.owners.assign(owners.begin(), owners.end());
   result.validation.common = {samples.data.train, samples.validation_samples};
+  if (const auto& own = samples.validation.data)
+    result.validation.common = {own, all_samples(own->size())};
   if (const auto& test = samples.data.test)
     result.test.common = {test, all_samples(test->size())};
   limit_test_samples(scenario, result.test.common.indices);
@@ -118,10 +114,12 @@ void check_personal_models(const run_plan& plan, findings& found) {
                     split, count, sets->size()));
   if (!test.own.empty() && validation.own.empty()
       && !validation.common.indices.empty())
-    found.warn(
+    found.warn(fmt::format(
       "the personal models are validated on the samples of all nodes, because "
-      "the validation set is not partitioned; remove data.validation to select "
-      "them on their own test samples");
+      "the validation set is not partitioned; {}",
+      plan.validation.data != nullptr
+        ? "pass a function of the node as Task.validation"
+        : "remove data.validation to select them on their own test samples"));
 }
 
 } // namespace caps

@@ -145,7 +145,7 @@ make_checkpoint_eval_context(const fs::path& scenario, const fs::path& weights,
   if (options.split == "test") {
     result.samples = plan.result.test;
     if (!result.samples.own.empty())
-      load_client_test_sets(plan);
+      load_held_out_samples(plan);
   } else if (options.split == "validation") {
     result.samples = plan.result.validation;
   } else {

@@ -12,6 +12,7 @@
 #include "runtime/engine/planning/key_checks.hpp"
 #include "runtime/engine/planning/metric_probe.hpp"
 #include "runtime/engine/planning/plan.hpp"
+#include "runtime/engine/planning/validation_split.hpp"
 #include "runtime/os/json_channel.hpp"
 #include "runtime/os/version.hpp"
 #include "runtime/reporting/outputs/metric_format.hpp"
@@ -63,6 +64,8 @@ json_object describe_length(loaded_scenario loaded) {
   auto plan = plan_with_native_kernels(std::move(loaded));
   return {{"length", plan.training.length()},
           {"samples", plan.data.train ? plan.data.train->size() : 0},
+          {"spare_samples", plan.data.train ? spare_samples(plan) : 0},
+          {"has_validation", plan.has_validation()},
           {"steps_per_epoch", has_known_epochs(plan)
                                 ? json_object(plan.training.steps_per_epoch)
                                 : json_object(nullptr)}};
@@ -91,7 +94,7 @@ json_object describe_objective(loaded_scenario loaded,
 json_object describe_evaluation(loaded_scenario loaded) {
   auto plan = plan_with_native_kernels(std::move(loaded));
   auto has_task = !plan.scenario.task.python.empty();
-  auto has_validation = !plan.validation_samples.empty();
+  auto has_validation = plan.has_validation();
   auto can_probe = has_validation || !plan.result.test.common.indices.empty();
   if (!plan.facts.has_model || (has_task && !can_probe))
     return nullptr;

@@ -24,7 +24,8 @@ struct study_query_options : common_options {
 ///   keys `epochs`, `steps`, `rounds`, `duration_ns`, `interval_ns` and
 ///   `evaluation_every_steps`.
 /// - "length": `length` in that unit and `steps_per_epoch`, which is null if it
-///   is unknown. Loads the data.
+///   is unknown; the training `samples`, the `spare_samples` among them that
+///   can be held out, and `has_validation`. Loads the data.
 /// - "objective": `name`, `minimize`, `scale` and `digits` of the query's
 ///   `metric`, or of the primary metric if that is null. Loads the data and the
 ///   model only if the scenario names no metric either.

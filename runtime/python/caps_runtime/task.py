@@ -89,10 +89,14 @@ class Task:
         aligned: Whether the k-th batch of every node has the same rows, as in vertical learning.
             Each node gets all samples of `train`. If that is a function, its datasets must be
             equally long, and may hold different columns.
+        validation: The data on which studies tune, and on which ``[stopping]`` and
+            ``checkpoint.best`` select, in the same forms as `test`. Without it, ``data.validation``
+            holds out samples of `train`. That is refused if they are augmented, are a stream, or do
+            not exist as whole rows.
     """
 
     #: Incremented whenever an older runtime would misinterpret a task.
-    protocol_version: ClassVar[int] = 2
+    protocol_version: ClassVar[int] = 3
 
     model: torch.nn.Module
     train: Dataset | Sequence[Any] | Callable[[int], Dataset | Sequence[Any] | None] | None = None
@@ -118,3 +122,4 @@ class Task:
     caches: Sequence[str] = ()
     parts: Callable[[int], str | Sequence[str] | None] | None = None
     aligned: bool = False
+    validation: Dataset | Sequence[Any] | Callable[[int], Dataset] | None = None

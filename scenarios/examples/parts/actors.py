@@ -35,14 +35,14 @@ def policy_loss(policy, episodes):
 
 
 def task():
-    """There is no training set. Each test sample stands for one call of `play`."""
+    """There is no training set. Each other sample stands for one call of `play`."""
 
     def score(policy, batch):
         reward = torch.stack([play(policy)["alive"].sum(0).mean() for _ in batch]).mean()
         return HORIZON - reward, {"reward": reward}
 
     policy = nn.Sequential(nn.Linear(2, 16), nn.Tanh(), nn.Linear(16, 2))
-    return caps.Task(policy, test=range(16), loss=score)
+    return caps.Task(policy, validation=range(16), test=range(16), loss=score)
 
 
 class ActorLearner(caps.Protocol):

@@ -34,6 +34,7 @@ def task():
     return caps.Task(
         Model(),
         train=lambda node: inputs.chunk(PARTIES, dim=1)[node - 1] if node > 0 else labels,
+        validation=clusters(500, seed=3),
         test=clusters(1000, seed=2),
         parts=lambda node: f"encoders.{node - 1}" if node > 0 else "head",
         aligned=True,

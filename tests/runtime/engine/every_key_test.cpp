@@ -561,7 +561,9 @@ TEST_CASE("no component silently ignores a key", "[every_key][long]") {
         "data={{name=\"text\", path={}, context_length=3, test_fraction=0.4}}",
         toml_string(text.string())),
       "model={name=\"gpt\", layers=1, heads=2, width=4}"},
-     {"data", "model"}});
+     {"data", "model"},
+     {},
+     {"data.split_seed"}}); // the test set is the end of the text
   for (auto model : {"mlp", "alexnet", "vgg11", "resnet10_gn"})
     check_keys({{fmt::format("model.name={}", model), "data.height=32",
                  "data.width=32", "training.epochs=1", "training.batch_size=4",

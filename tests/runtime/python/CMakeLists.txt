@@ -78,7 +78,8 @@ caps_pytest_folder(reports
 caps_pytest_folder(security
   approval noise non_interference policy privacy private_data sensitivity)
 caps_pytest_folder(training
-  data_loading evaluation federated_data gpt gradients loss_scaling metrics
+  compiled_models data_loading evaluation federated_data gpt gradients held_out
+  loss_scaling metrics
   learning_rates steps stopping task_optimizers task_semantics tensor_policies)
 caps_pytest_folder(training
   time_backlog time_cuts time_model time_plan time_schedule time_stragglers)

@@ -71,6 +71,8 @@ class Inputs:
             stamp = _files.read_json(folder / _STAMP_FILE)
             digests, python, reads = stamp.pop("read"), stamp.pop("python"), _reads(folder)
             earlier = _files.read_text(folder / "scenario.toml")
+            if "\nsplit_seed = " not in earlier:  # such a run keeps its own split
+                scenario = scenario.replace("\nsplit_seed = 1\n", "\n")
             return (
                 _pickled.without_layout(earlier) == _pickled.without_layout(scenario)
                 and stamp == self._known_inputs(earlier, declared)

@@ -152,8 +152,11 @@ class Planner:
             return [(f"data.folds={folds}", f"data.fold={fold}") for fold in range(folds)]
         if data.get("validation") or data.get("folds"):
             return [()]
-        samples = self.queries.length(cell.base, settings)["samples"]
-        split = (f"data.validation={max(1, samples // _SAMPLES_PER_VALIDATION_SAMPLE)}",)
+        planned = self.queries.length(cell.base, settings)
+        if planned["has_validation"]:  # the task has its own
+            return [()]
+        count = min(planned["samples"] // _SAMPLES_PER_VALIDATION_SAMPLE, planned["spare_samples"])
+        split = (f"data.validation={max(1, count)}",)
         try:
             self.queries.length(cell.base, (*settings, *split))
         except RunError as error:

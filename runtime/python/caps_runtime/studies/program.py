@@ -98,7 +98,7 @@ class Queries:
         return self._ask(kind="scenario", scenario=str(base), settings=settings)
 
     def length(self, base: Path, settings: Sequence[str]) -> dict[str, int]:
-        """Return `length`, `steps_per_epoch` and the training `samples`. This loads the dataset."""
+        """Return the run's length and sample counts; see study_queries.hpp. This loads the data."""
         return self._ask(kind="length", scenario=str(base), settings=settings)
 
     def evaluation(self, base: Path, settings: Sequence[str]) -> dict[str, Any] | None:

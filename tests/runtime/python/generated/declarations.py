@@ -26,7 +26,7 @@ SELECTORS = {
 NOT_DRAWN = {
     "drawn with the structure of a scenario": "seed nodes.* *.python task.options protocol.name "
     "model.name data.name data.train data.height data.width training.epochs training.steps "
-    "training.rounds training.duration "
+    "training.rounds training.duration data.split_seed "
     "fault.node fault.nodes fault.link fault.kind fault.at fault.duration",
     "set by a property": "clock.kind target.shapes",
     "cannot be forked or resumed": "target.extrapolate",

@@ -218,7 +218,7 @@ Most features assume that each node trains the whole model on data of its own. T
 which of them a task can use if it [departs from that](../how_to/parts.md). "No" means
 that the scenario is refused. `Task.parts` also refuses `evaluation.per_client`, and elastic
 membership on a ring. `Task.aligned` with a dataset per node refuses `data.validation` and
-`data.folds`, because no node has whole rows.
+`data.folds`, because no node has whole rows; pass `Task.validation` instead.
 """
 
 

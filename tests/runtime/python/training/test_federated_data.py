@@ -172,7 +172,7 @@ def test_a_fork_reports_clients_and_refuses_changed_ids(users):
         (["nodes.count=3", *FOLDER], 2, "has 4 entries, but nodes.count is 3"),
         (["data.client_id=who", "data.drop_columns=['user']"], 3, "who"),
         (["data.label=user"], 2, "'user' is also in data.label"),
-        (["data.validation=72"], 2, "has no training samples outside the validation split"),
+        (["data.validation=72"], 2, "each node keeps at least one"),
         (["data.client_id=''", "data.drop_columns=['user']"], 2, "test set has no client ids"),
         (["evaluation.per_client=false", "evaluation.client_holdout=0.1"], 2, "it requires"),
         (

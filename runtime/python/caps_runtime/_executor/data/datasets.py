@@ -1,4 +1,4 @@
-"""Opens a task's training and test sets, and reads their samples by index.
+"""Opens a task's training, validation and test sets, and reads their samples by index.
 
 Each set is a split, and its parts are the user's datasets: one per node, or one for all. A
 `Split` is map-style, and a `StreamSplit` is iterable. A `PrivateSplit` is for data that only a
@@ -41,6 +41,8 @@ from .streams import StreamReader, StreamSplit, is_stream, node_stream, read_all
 #: A dataset whose stored arrays are larger than this is hashed only by a few of its samples.
 _MAX_ARRAY_BYTES = 256 << 20
 _PROBE_SAMPLES = 32
+#: Enough to find a transform that applies to one sample in fifty.
+_REREAD_SAMPLES = 256
 
 UNINDEXED_STREAM = "Task.train is a stream, whose samples cannot be evaluated; use the test set"
 
@@ -48,12 +50,12 @@ UNINDEXED_STREAM = "Task.train is a stream, whose samples cannot be evaluated; u
 def open_splits(
     task: Task, settings: Settings, device: torch.device
 ) -> tuple[dict[str, Any], dict[str, list[str]]]:
-    """Returns "train", and "test" if the task has it, and warnings about per-node datasets.
+    """Returns the sets that the task has by their names, and warnings about per-node datasets.
 
-    A test stream is read into memory.
+    A validation or test stream is read into memory.
     """
     splits: dict[str, Split | PrivateSplit | StreamSplit] = {}
-    warnings: dict[str, list[str]] = {"train": [], "test": []}
+    warnings: dict[str, list[str]] = {"train": []}
     fixed_train = []
     # `data.node_sizes` lists the nodes' sample counts, and so declares their data private.
     if settings.node_sizes:
@@ -70,14 +72,16 @@ def open_splits(
                 f"Task.aligned needs the same rows on all nodes, but Task.train(node) has from "
                 f"{min(sizes)} to {max(sizes)} samples"
             )
-    if task.test is not None:
-        parts, first = _parts("test", task.test, settings.nodes)
-        splits["test"] = Split("test", parts, first is not None, settings.nodes)
+    for name, source in (("test", task.test), ("validation", task.validation)):
+        if source is None:
+            continue
+        parts, first = _parts(name, source, settings.nodes)
+        splits[name] = Split(name, parts, first is not None, settings.nodes)
         # A randomly selected test set could also overlap the node's training set. That can be ruled
         # out only by comparing with a training set that is not itself random. Without one, `others`
         # stays empty, which keeps the warning.
         others = fixed_train + parts[1:] if fixed_train else []
-        warnings["test"] = first.warnings(others=others) if first else []
+        warnings[name] = first.warnings(others=others) if first else []
     return splits, warnings
 
 
@@ -113,7 +117,7 @@ def _open_train(
 
 
 class Split:
-    """A map-style ``Task.train`` or ``Task.test``, with per-node datasets concatenated."""
+    """A map-style set of the task, with per-node datasets concatenated."""
 
     def __init__(self, name: str, parts: Sequence[Any], per_node: bool, nodes: int) -> None:
         self._name, self.parts = name, [part for part in parts if len(part)]
@@ -230,6 +234,19 @@ class Split:
         ]
         return digest(first, stored), []
 
+    def has_changing_samples(self, seed: Callable[[int], None]) -> bool:
+        """Whether a sample differs between two reads. `seed` seeds all random generators."""
+        if self._has_plain_tensors:
+            return False
+        seed(0)
+        # Only some nodes may augment their samples, so each dataset gets at least one read.
+        spread = np.linspace(0, self.size - 1, _REREAD_SAMPLES, dtype=int).tolist()
+        starts = itertools.accumulate((len(part) for part in self.parts[:-1]), initial=0)
+        return any(
+            len({digest(sample) for sample in self._read([index, index])}) > 1
+            for index in (*spread, *starts)
+        )
+
     def _read(self, indices: Iterable[int]) -> Iterator[Any]:
         for index in indices:
             with contextlib.suppress(Exception):  # reported by the step that needs the sample
@@ -268,6 +285,8 @@ class PrivateSplit:
         self._digests: dict[int, tuple[int, list[str]]] = {}
         #: Checks each dataset before its first use in a run with differential privacy.
         self.overlap: OverlapCheck | None = None
+        #: Likewise, in a run that holds out samples. It gets None for a stream.
+        self.check_holdout: Callable[[Split | None, Callable[[int], None]], None] | None = None
         self._warnings: dict[int, list[str]] = {}
 
     def reader(self, node: int) -> StreamReader | None:
@@ -344,12 +363,17 @@ class PrivateSplit:
         warnings = built.warnings(stream, other_sizes=sizes) if any(sizes) else []
         if self.overlap is not None:
             warnings = self.overlap.add({node: dataset}, warnings)
+        split: Split | None
         if stream is None:
             split = Split(name, [dataset], per_node=False, nodes=1)
-            self._loaded[node] = split, Generators(split.parts, self._device)
+            generators = Generators(split.parts, self._device)
+            self._loaded[node] = split, generators
         else:
+            split, generators = None, Generators([], self._device)
             self._digests[node] = streams_digest([stream]), []
             self._streams[node] = StreamReader(stream, self._settings, size=size)
+        if self.check_holdout is not None:
+            self.check_holdout(split, generators.seed)
         self._warnings[node] = warnings
 
 
@@ -361,7 +385,7 @@ def _parts(name: str, source: Any, nodes: int) -> tuple[list[Any], NodeDataset |
 
     def prepared(dataset: Any) -> Any:
         dataset = _checked(name, dataset)
-        return read_all(name, dataset) if name == "test" and is_stream(dataset) else dataset
+        return read_all(name, dataset) if name != "train" and is_stream(dataset) else dataset
 
     if source is None:  # no node has data
         return _parts(name, lambda _: None, nodes)

@@ -27,7 +27,7 @@ _NO_KEYS = np.empty(0, np.uint64)
 
 _IN_TEST_SET = (
     "privacy: Task.test has samples of Task.train, but test metrics have no noise, so epsilon "
-    "does not hold for these samples; use a separate test set"
+    "does not hold for these samples; use a separate test set. The same holds for Task.validation"
 )
 _OVERLAPPING_WINDOWS = (
     "privacy: the samples of Task.train are overlapping windows, so epsilon holds for one window, "

@@ -27,6 +27,7 @@ import torch
 
 from ...task import Task
 from .. import linux
+from ..data.augmentation import check_held_out_samples
 from ..data.datasets import (
     UNINDEXED_STREAM,
     PrivateSplit,
@@ -52,6 +53,7 @@ from ..model.objective import Objective, Scores, foreign_parameters
 from ..model.parts import describe_parts
 from ..model.roles import ParameterUses, autograd_nodes, parameter_roles
 from ..model.vectors import SharedVectors
+from ..names import plain_state_dict
 from ..optimization.optimizer_dry_run import OptimizerDryRun
 from ..optimization.optimizers import OPTIMIZER_FIELDS, TaskOptimizer
 from ..optimization.shared_optimizers import OptimizerPool, SharedOptimizer
@@ -146,7 +148,7 @@ class Executor(RequestHandler):
         self._objective = Objective(task, settings.autocast)
         self._splits, warnings = open_splits(task, settings, self._objective.device)
         self._shard_warnings = warnings["train"]
-        self._warnings += warnings["train"] + warnings["test"]
+        self._warnings += [text for found in warnings.values() for text in found]
         self._loader = Loader(task, self._splits["train"], settings)
         self._warnings += self._objective.warnings()
         self._task, self._model = task, self._objective.model
@@ -209,6 +211,9 @@ class Executor(RequestHandler):
         elif not self._inventory.state:  # with state, the runtime refuses the run
             self._guard.check()  # the dry runs may have read training samples too
         result = self._description(optimizers)
+        check_held_out_samples(
+            self._task, self._settings, self._splits["train"], self._generators.seed
+        )
         linux.release_freed_memory()  # the dry runs have needed several copies of the model
         return result
 
@@ -369,7 +374,9 @@ class Executor(RequestHandler):
         if self._privacy_level() != "none":
             self._guard.check()  # a step that has raised an exception was not checked
         self._vectors.read(request.model)
-        metadata, tensors = checkpoint.split_state_dict(self._model.state_dict(), self._extra_state)
+        metadata, tensors = checkpoint.split_state_dict(
+            plain_state_dict(self._model), self._extra_state
+        )
         metadata |= self._frozen.describe(tensors)
         if not self._settings.saves_frozen:
             metadata, tensors = self._frozen.omit(metadata, tensors)
@@ -421,7 +428,9 @@ class Executor(RequestHandler):
         return self._trainer.custom_step(step, lambda: shared_optimizer.scheduled(rates))
 
     def _evaluation_batch(self, split: str, seed: int, samples: Sequence[int]) -> tuple[Any, float]:
-        return self._batch(digest(seed, samples[0]), split, samples)
+        # A sample may stand for random data, such as an episode, which the sets must not share.
+        first = (split, samples[0]) if split == "validation" else samples[0]
+        return self._batch(digest(seed, first), split, samples)
 
     def _evaluation_scores(self, batch: Any) -> Scores:
         try:
@@ -507,7 +516,10 @@ class Executor(RequestHandler):
     def _check_overlap(self) -> None:
         if self._privacy_level() == "none":
             return
-        train, test = self._splits["train"], getattr(self._splits.get("test"), "parts", ())
+        train = self._splits["train"]
+        test = [
+            part for split in self._splits.values() if split is not train for part in split.parts
+        ]
         check = OverlapCheck(self._privacy_level() == "sample", self._generators.seed, test)
         if isinstance(train, PrivateSplit):
             train.overlap = check
@@ -613,7 +625,9 @@ class Executor(RequestHandler):
         """Finds the task's generators, and returns a function that copies dry-run batch 0 or 1."""
 
         def read(index: int) -> Any:
-            name = "train" if has_whole_samples(self._task, self._splits["train"]) else "test"
+            name = "test" if "test" in self._splits else "validation"
+            if has_whole_samples(self._task, self._splits["train"]):
+                name = "train"
             if name not in self._splits:
                 return None
             split, size = self._splits[name], self._settings.batch_size
@@ -655,7 +669,7 @@ class Executor(RequestHandler):
         for field in OPTIMIZER_FIELDS:
             if getattr(self._task, field) is not None:
                 self._optimizers[field] = TaskOptimizer(self._task, field, self._model)
-        extra_state = checkpoint.extra_state(self._model.state_dict())
+        extra_state = checkpoint.extra_state(plain_state_dict(self._model))
         self._inventory = take_inventory(
             self._objective, lambda i: self._dry_run_pass(batch(i)), self._privacy_level() != "none"
         )
@@ -673,7 +687,7 @@ class Executor(RequestHandler):
                 "round to zero; keep them in float32, and use torch.autocast in the step"
             )
         # Extra state that the dry run could not restore belongs to the executor, not to a node.
-        restored = checkpoint.extra_state(self._model.state_dict())
+        restored = checkpoint.extra_state(plain_state_dict(self._model))
         self._extra_state = {
             name for name, value in extra_state.items() if restored.get(name) == value
         }
@@ -721,6 +735,7 @@ class Executor(RequestHandler):
             frozen=self._inventory.describe_frozen(),
             parts=describe_parts(self._task, self._inventory, self._settings.nodes),
             train=splits["train"],
+            validation=splits.get("validation"),
             test=splits.get("test"),
             loader=self._loader.describe(),
             has_perplexity=bool(self._task.perplexity),
@@ -747,6 +762,8 @@ class Executor(RequestHandler):
         data: dict[str, Any] = {"size": train.size, "digest": train.digest}
         if self._task.labels is not None:
             data["train.labels"] = train.labels = class_indices(self._task.labels, train.size)
+        if "validation" in result:
+            data["validation"] = result["validation"].digest
         # Executors, hosts and resumed runs compare this digest, so it covers the whole task.
         values = [slot.value for slot in self._inventory.parameters + self._inventory.constants]
         train.digest = digest(data, self._source_code, values)

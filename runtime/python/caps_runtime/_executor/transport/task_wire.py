@@ -38,6 +38,9 @@ class Settings:
     is_federated: bool = False
     saves_frozen: bool = True
     device_slot: UInt64 = 0
+    #: Whether the scenario holds out training samples for validation, and for testing.
+    holds_out_validation: bool = False
+    holds_out_tests: bool = False
 
 
 @dataclass
@@ -138,6 +141,7 @@ class Description:
     frozen: list[FrozenTensor]
     parts: list[Part]
     train: SplitDescription
+    validation: SplitDescription | None
     test: SplitDescription | None
     loader: LoaderDescription
     has_perplexity: bool

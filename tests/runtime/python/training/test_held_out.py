@@ -1,0 +1,198 @@
+"""Held-out samples belong to the dataset, are read as test data is, and exist for any task."""
+
+import json
+import re
+import shutil
+import sqlite3
+from contextlib import closing
+from pathlib import Path
+
+import numpy as np
+import pandas as pd
+import pytest
+
+import caps_runtime as caps
+
+EXAMPLES = Path(__file__).parents[4] / "scenarios/examples/parts"
+NUMBERED = "task.python=held_out.py:numbered"
+PERSONAL = "model.tensors={bias='personal'}"
+HOLDOUT = "evaluation={per_client=true, client_holdout=0.3}"
+
+
+@pytest.fixture
+def box(sandbox):
+    (sandbox.path / "task.toml").write_text("""
+        nodes.count = 3
+        task.python = "held_out.py:task"
+        training = { steps = 1, batch_size = 1 }
+    """)
+    (sandbox.path / "table.toml").write_text("""
+        nodes.count = 1
+        data = { name = "csv", path = "noise.csv", test_fraction = 0.3 }
+        model = { name = "mlp", hidden = [64] }
+        optimizer = { name = "adam", lr = 0.02 }
+        training = { steps = 60, batch_size = 0 }
+        evaluation.every = "20 steps"
+    """)
+    random = np.random.default_rng(0)
+    table = pd.DataFrame(random.normal(size=(400, 20))).add_prefix("x")
+    table.assign(label=random.integers(2, size=400)).to_csv(sandbox.path / "noise.csv", index=False)
+    return sandbox
+
+
+def summary(box, out="out"):
+    return json.loads((box.path / out / "summary.json").read_text())
+
+
+def samples_of(mean, count):
+    """Decodes the mean loss of `count` samples of the task `numbered`."""
+    total = round(mean * count)
+    assert total.bit_count() == count
+    return {i for i in range(total.bit_length()) if total >> i & 1}
+
+
+def test_fine_tuning_with_another_seed_is_tested_on_unseen_rows(box):
+    """The labels are coin flips, which the first run learns by heart."""
+    box.train("table", "data.validation=60", out="first")
+    start = "model.init_from=first/0.safetensors"
+    box.train("table", "data.validation=60", start, "seed=2", "optimizer.lr=0")
+    first, second = summary(box, "first"), summary(box)
+    assert second["mean_train_acc"] == 1
+    for score in "mean_test_acc", "mean_val_acc":
+        assert second[score] == first[score] < 0.7
+
+
+def test_weights_from_another_split_are_refused(box):
+    box.train("table", "data.split_seed=7", "training.steps=1", out="first")
+    start = "model.init_from=first/0.safetensors"
+    assert "set data.split_seed = 7" in box.train("table", start, code=2)
+    box.check("table", start, "data.split_seed=7")
+    pd.read_csv(box.path / "noise.csv").iloc[:300].to_csv(box.path / "other.csv", index=False)
+    box.check("table", start, "data.path=other.csv")
+
+
+def test_a_run_that_was_stored_without_the_key_keeps_its_split(box):
+    box.train("table", "seed=5", "data.split_seed=5", "data.validation=60", out="whole")
+    box.train("table", "seed=5", "data.split_seed=-1", "data.validation=60", "training.steps=40")
+    line, file = "split_seed = -1\n", box.path / "out/scenario.toml"
+    file.write_text(file.read_text().replace(line, ""))
+    with closing(sqlite3.connect(box.path / "out/run.caps")) as recording, recording:
+        recording.execute(
+            "UPDATE meta SET value = replace(value, ?, '') WHERE key = 'scenario'", [line]
+        )
+    assert "all as recorded" in box.command("replay", "--verify", "out")
+    box.command("fork", "out/run.caps", "--at=0", "--set=seed=6", "--out=fork")
+    assert "split_seed = 5\n" in (box.path / "fork/scenario.toml").read_text()
+    box.command("resume", "out", "--set=training.steps=60")
+    for score in "mean_test_loss", "mean_val_loss":
+        assert summary(box)[score] == summary(box, "whole")[score]
+
+
+def test_the_clients_test_samples_depend_neither_on_the_seed_nor_on_tuning(box):
+    def held_out(*settings):
+        box.train(
+            "task", NUMBERED, HOLDOUT, "evaluation.test_samples=4", *settings, flags=["--force"]
+        )
+        clients = pd.read_csv(box.path / "out/clients.csv")
+        own = list(map(samples_of, clients.test_loss, clients.test_samples))
+        return own, samples_of(summary(box)["mean_test_loss"], 4)
+
+    own, common = held_out()
+    assert held_out("seed=2", "data.validation=10") == (own, common)
+    assert samples_of(summary(box)["mean_val_loss"], 10).isdisjoint(set().union(*own))
+
+
+@pytest.mark.parametrize("split", ["data.validation=4", "data={folds=2, fold=1}"])
+def test_each_node_keeps_its_last_training_sample(box, split):
+    box.train("task", NUMBERED, "nodes.count=7", "task.options.sizes=[1,1,1,1,1,1,5]", split)
+    found = summary(box)
+    assert [node["train_loss"] for node in found["nodes"][:6]] == [2**i for i in range(6)]
+    assert found["mean_val_loss"] >= 2**6
+    if "validation" in split:
+        kept = samples_of(found["nodes"][6]["train_loss"], 1)
+        assert samples_of(found["mean_val_loss"], 4) == set(range(6, 11)) - kept
+
+
+@pytest.mark.parametrize(
+    ("settings", "advice"),
+    [
+        (["task.options.train=augmented", "data.validation=3"], "two reads.*Task.validation"),
+        (["task.options.train=one_augmented", "data.folds=2"], "two reads.*Task.validation"),
+        (["task.options.train=augmented", HOLDOUT], "two reads.*Task.test"),
+        (
+            ["task.options.train=one_augmented", "data={validation=3, node_sizes=[12,12,12]}"],
+            "two reads.*Task.validation",
+        ),
+        (["task.options.train=stream", "data.validation=1"], "stream.*Task.validation"),
+        (["task.options.validation=common", "data.folds=2"], "all folds would be equal"),
+    ],
+)
+def test_samples_that_cannot_be_held_out_are_refused(box, settings, advice):
+    assert re.search(advice, box.train("task", *settings, code=2))
+
+
+def test_random_numbers_without_an_effect_are_no_augmentation(box):
+    box.train("task", "data.validation=3")
+    assert summary(box)["mean_val_loss"] == 1
+
+
+def test_the_tasks_own_set_replaces_the_holdout(box):
+    box.train("task", "task.options={train='augmented', validation='common'}", "data.validation=3")
+    assert summary(box)["mean_val_loss"] == 3
+    (warning,) = summary(box)["warnings"]
+    assert "data.validation: has no effect" in warning
+    output = box.command("evaluate", "out/0.safetensors", "--split=validation", "--json", "--trust")
+    assert json.loads(output)["files"][0]["loss"] == 3
+
+
+def test_personal_models_are_validated_on_their_nodes_sets(box):
+    box.train("task", "task.options={train='stream', validation='own'}", PERSONAL)
+    assert [node["val_loss"] for node in summary(box)["nodes"]] == [0, 1, 2]
+
+
+def test_validation_and_test_episodes_have_other_random_numbers(box):
+    box.train("task", "task.python=held_out.py:episodes")
+    assert summary(box)["mean_val_loss"] != summary(box)["mean_test_loss"]
+
+
+def tune(base, **keys):
+    definition = {"base": base, "seeds": [1], "tune": {"optimizer.lr": [0.01]}, **keys}
+    folder = caps.study(definition, out="study", jobs=1, threads=1, quiet=True).folder
+    trials = pd.read_csv(folder / "tuning.csv")
+    assert trials.chosen.all() and trials.filter(like="validation").notna().all(axis=None)
+    (scenario,) = folder.glob("**/tuning/*/*/scenario.toml")
+    return int(re.search(r"\nvalidation = (\d+)", scenario.read_text())[1])
+
+
+@pytest.mark.parametrize(("name", "length"), [("actors", "rounds"), ("vertical", "steps")])
+def test_a_task_without_whole_training_samples_is_tuned(box, monkeypatch, name, length):
+    shutil.copytree(EXAMPLES, box.path / "parts")
+    monkeypatch.chdir(box.path)
+    assert tune({"include": f"parts/{name}.toml", f"training.{length}": 2}) == 0
+
+
+@pytest.mark.parametrize(
+    ("nodes", "partition", "held_out"),
+    [(38, {"kind": "iid"}, 2), (4, {"kind": "shards", "shards_per_node": 10}, 4)],
+)
+def test_a_partition_that_needs_most_samples_is_tuned(box, monkeypatch, nodes, partition, held_out):
+    monkeypatch.chdir(box.path)
+    base = {
+        "nodes.count": nodes,
+        "partition": partition,
+        "data": {"name": "synthetic", "train": 40, "test": 8, "height": 2, "width": 2},
+        "model.name": "logistic",
+        "training.steps": 1,
+    }
+    assert tune(base) == held_out
+
+
+def test_parties_with_files_of_their_own_are_tuned(box, monkeypatch):
+    monkeypatch.chdir(box.path)
+    table = pd.read_csv("noise.csv")
+    for node in range(2):
+        table.iloc[100 + node : 200 : 2].to_csv(f"party-{node}.csv", index=False)
+    table.iloc[:100].to_csv("test.csv", index=False)
+    data = {"name": "csv", "path": "test.csv", "node_path": "party-{node}.csv"}
+    base = {"nodes.count": 2, "data": data, "model.name": "logistic", "training.steps": 1}
+    assert tune(base) == 10
