@@ -6,14 +6,13 @@
 #include "messages/base/checked_arithmetic.hpp"
 #include "messages/base/errors.hpp"
 #include "messages/base/name_list.hpp"
+#include "models/tensor/name_pattern.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
 #include <algorithm>
 #include <cstddef>
-
-#include <fnmatch.h>
 
 namespace caps {
 
@@ -64,7 +63,7 @@ size_t parameter_layout::add(std::string name, std::vector<int64_t> shape,
 std::vector<size_t> parameter_layout::matching(const std::string& pattern,
                                                std::string_view key) const {
   auto matches = [&](const std::string& name) {
-    return ::fnmatch(pattern.c_str(), name.c_str(), 0) == 0;
+    return matches_tensor_name(pattern, name);
   };
   std::vector<size_t> result;
   std::vector<std::string> names;

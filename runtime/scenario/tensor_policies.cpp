@@ -7,6 +7,7 @@
 
 #include "messages/base/errors.hpp"
 #include "messages/base/name_list.hpp"
+#include "models/tensor/name_pattern.hpp"
 #include "runtime/scenario/parameter_roles.hpp"
 
 #include <fmt/format.h>
@@ -105,7 +106,7 @@ bool pattern_matches(const std::string& pattern,
     return ::fnmatch(&pattern[role_prefix.size()], subject.role.c_str(), 0)
            == 0;
   return std::ranges::any_of(subject.names, [&](const std::string& name) {
-    return ::fnmatch(pattern.c_str(), name.c_str(), 0) == 0;
+    return matches_tensor_name(pattern, name);
   });
 }
 

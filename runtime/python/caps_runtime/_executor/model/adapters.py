@@ -16,6 +16,7 @@ from typing import Any
 import torch
 
 from ..errors import TaskError, format_error, list_names
+from ..names import plain_state_dict, with_names_of, with_plain_names
 
 #: Settings that change an adapter's output, but that its saved tensors do not reveal.
 _SCALING_SETTINGS = ("lora_alpha", "alpha_pattern", "use_rslora", "alpha")
@@ -45,13 +46,15 @@ class Adapter:
         """Loads PEFT's file, which must set all trained parameters. Returns warnings."""
         import peft
 
-        trained = {
-            name: tensor for name, tensor in self.model.named_parameters() if tensor.requires_grad
-        }
+        trained = with_plain_names(
+            entry for entry in self.model.named_parameters() if entry[1].requires_grad
+        )
         for parameter in trained.values():
             parameter.data.fill_(math.nan)  # reveals what PEFT does not load
         try:
-            result = peft.set_peft_model_state_dict(self.root, dict(given), self.name)
+            result = peft.set_peft_model_state_dict(
+                self.root, with_names_of(self.root, given), self.name
+            )
             known = peft.get_peft_model_state_dict(
                 self.root, adapter_name=self.name, save_embedding_layers=False
             )
@@ -78,7 +81,7 @@ class Adapter:
                 f"{folder} may lack {list_names(names)}, which training changes outside the "
                 "adapter; use Run.state_dict to reproduce the run's scores"
             ]
-        state_dict = self.model.state_dict()
+        state_dict = plain_state_dict(self.model)
         added = {name: state_dict[name].cpu().contiguous().clone() for name in names}
         save_file(added | load(file.read_bytes()), file, {"format": "pt"})
         return []

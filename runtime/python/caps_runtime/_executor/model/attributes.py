@@ -18,6 +18,7 @@ import numpy as np
 import torch
 
 from ..errors import CorruptModelError, TaskError
+from ..names import plain_name
 from ..user_code.hidden_state import MISSING
 from .objective import describe_value
 from .slots import Slot
@@ -50,7 +51,7 @@ class Attributes:
         modules = dict(model.named_modules())
         scalars = {name: entry for name, *entry in _scalars(modules) if not excludes(name)}
         self.names = [
-            *(f"{name}.training".lstrip(".") for name in modules),
+            *(plain_name(f"{name}.training").lstrip(".") for name in modules),
             *(f"{slot.name}.requires_grad" for slot in trainable),
             *scalars,
         ]
@@ -185,4 +186,4 @@ def _scalars(modules: dict[str, torch.nn.Module]) -> Iterator[tuple[str, Any, An
         for key, value in vars(module).items():
             is_size = type(value) is int and key in declared
             if key not in inherited and _is_scalar(value) and not is_size:
-                yield f"{prefix}.{key}".lstrip("."), vars(module), key
+                yield plain_name(f"{prefix}.{key}").lstrip("."), vars(module), key

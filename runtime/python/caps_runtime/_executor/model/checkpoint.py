@@ -17,6 +17,7 @@ from typing import Any
 import torch
 
 from ..errors import TaskError, list_names
+from ..names import WRAPPED, plain_name, plain_state_dict, with_names_of, with_plain_names
 from ..transport.tensors import Tensors, have_same_bits, is_storable, read_safetensors
 from ..user_code.reproducibility import digest
 from .adapters import find_adapter
@@ -96,7 +97,7 @@ class FrozenTensors:
 
     def __init__(self, model: torch.nn.Module, constants: list[Slot]) -> None:
         shared = {_identity(slot.value) for slot in constants if torch.is_tensor(slot.value)}
-        entries = model.state_dict(keep_vars=True)
+        entries = plain_state_dict(model, keep_vars=True)
         self._model, self._adapter = model, find_adapter(model)
         self.names = {
             name
@@ -133,7 +134,9 @@ class SavedModel:
     """The content of a weight file, which may omit frozen tensors."""
 
     def __init__(self, metadata: Mapping[str, str], given: Mapping[str, Any], origin: str) -> None:
-        self._metadata, self._given, self._origin = metadata, given, origin
+        self._metadata, self._origin = metadata, origin
+        self._given = with_plain_names(given.items())
+        self._has_wrapped_names = any(WRAPPED in name for name in given)
         self._omitted: Tensors = {}
 
     def load(self, model: torch.nn.Module) -> None:
@@ -147,7 +150,9 @@ class SavedModel:
         }
         load_state_dict(model, self._omitted | dict(self._given), self._origin)
         saved = self._metadata.get(_FROZEN_TENSORS)
-        if saved is not None and self._omitted and saved != _digest_of(self._omitted):
+        # The digest covers the names, in the form in which the file has them.
+        named = with_names_of(model, self._omitted) if self._has_wrapped_names else self._omitted
+        if saved is not None and named and saved != _digest_of(named):
             raise TaskError(
                 f"{self._origin} omits frozen tensors, and was trained with other values of them "
                 "than this model has; build the model as in that run, with its seed and "
@@ -164,7 +169,7 @@ class SavedModel:
 
     def complete_adapter(self, model: torch.nn.Module, folder: Path) -> list[str]:
         """Adds what PEFT left out when it saved the loaded `model`. Returns warnings."""
-        names = json.loads(self._metadata.get(_OUTSIDE_ADAPTER, "[]"))
+        names = list(map(plain_name, json.loads(self._metadata.get(_OUTSIDE_ADAPTER, "[]"))))
         adapter = find_adapter(model)
         return adapter.complete(folder, names) if adapter and names else []
 
@@ -188,7 +193,7 @@ def _omitted(model: torch.nn.Module, given: Mapping[str, Any]) -> Tensors:
     """Returns the model's tensors that are not in `given` under any of their names."""
     tensors = {
         name: value
-        for name, value in model.state_dict(keep_vars=True).items()
+        for name, value in plain_state_dict(model, keep_vars=True).items()
         if is_storable(value)
     }
     present = {_identity(tensor) for name, tensor in tensors.items() if name in given}
@@ -209,7 +214,8 @@ def load_state_dict(model: torch.nn.Module, given: Mapping[str, Any], origin: st
     Safetensors files commonly lack some entries, which may therefore be missing: further names of a
     tied tensor, ``num_batches_tracked``, and values that are not dense tensors.
     """
-    entries = model.state_dict(keep_vars=True)
+    own = model.state_dict(keep_vars=True)
+    entries = with_plain_names(own.items())
     # Tied names share one tensor, so the file must not give them different values.
     source: dict[Hashable, str] = {}  # for each tensor of the model, its first name in the file
     for name in (
@@ -231,13 +237,13 @@ def load_state_dict(model: torch.nn.Module, given: Mapping[str, Any], origin: st
             entries[name] = given[source[_identity(value)]]
         else:
             del entries[name]
-    entries.update(given)
+    own.clear()  # keeps the modules' versions, which are an attribute of this dictionary
+    own.update(with_names_of(model, {**entries, **given}))
     try:
-        model.load_state_dict(entries, strict=True)
+        model.load_state_dict(own, strict=True)
     except RuntimeError as error:
-        raise TaskError(
-            f"{origin} does not match the model: {' '.join(str(error).split())}"
-        ) from None
+        reason = " ".join(str(error).replace(f"{WRAPPED}.", "").split())
+        raise TaskError(f"{origin} does not match the model: {reason}") from None
 
 
 def _identity(tensor: torch.Tensor) -> tuple:
@@ -247,6 +253,7 @@ def _identity(tensor: torch.Tensor) -> tuple:
 
 def check_constants(constants: list[Slot], given: Mapping[str, Any], origin: str) -> None:
     """Refuses a state dictionary that differs in values that all nodes share."""
+    given = with_plain_names(given.items())
     for slot in constants:
         own = slot.tensor()
         if slot.name in given and not have_same_bits(given[slot.name].to(own), own):
@@ -259,7 +266,7 @@ def check_constants(constants: list[Slot], given: Mapping[str, Any], origin: str
 def checkpoint_warnings(model: torch.nn.Module, extra: set[str]) -> list[str]:
     omitted = [
         name
-        for name, value in model.state_dict().items()
+        for name, value in plain_state_dict(model).items()
         if not (is_storable(value) or name in extra)
     ]
     if not omitted:

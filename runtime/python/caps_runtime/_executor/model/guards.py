@@ -22,6 +22,7 @@ from torch.utils._pytree import tree_flatten
 
 from ...task import Task
 from ..errors import CorruptModelError
+from ..names import plain_name, plain_state_dict
 from ..transport.tensors import bits_of, is_storable, span_of
 from ..user_code.hidden_state import Change, ChangeWatch, is_from_library
 from .attributes import Attributes
@@ -81,11 +82,11 @@ def watch_task(
         *((f"{name}.__dict__", vars(tensor)) for name, tensor in model.named_parameters()),
         *((field, getattr(task, field)) for field in _FUNCTIONS),
     ]
-    return ChangeWatch(roots, ignores, skips)
+    return ChangeWatch([(plain_name(path), root) for path, root in roots], ignores, skips)
 
 
 def is_declared_cache(task: Task, path: str) -> bool:
-    return any(fnmatchcase(path.partition("[")[0], pattern) for pattern in task.caches)
+    return any(fnmatchcase(path.partition("[")[0], plain_name(pattern)) for pattern in task.caches)
 
 
 def shared_state_advice(path: str) -> str:
@@ -172,7 +173,7 @@ class SharingGuard:
     ) -> None:
         """The arguments after `model` are those of `Inventory`."""
         self._attributes, self._outputs = attributes, outputs
-        self._persistent = set(model.state_dict())
+        self._persistent = set(plain_state_dict(model))
         self._fingerprints = Fingerprints(constants)
         self._ignored = {*unwatched, *attributes.names}
         self._watch = watch_task(task, model, self._ignored)
@@ -262,6 +263,6 @@ class PrivacyGuard:
 
     def _saved_entries(self) -> dict[str, Any]:
         """Returns the shapes of a checkpoint's tensors, and its extra state."""
-        saved = self._model.state_dict()
+        saved = plain_state_dict(self._model)
         shapes = {name: getattr(value, "shape", None) for name, value in saved.items()}
         return shapes | {name: repr(value) for name, value in extra_state(saved).items()}

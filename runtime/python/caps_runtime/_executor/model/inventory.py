@@ -18,6 +18,7 @@ import torch
 from torch.nn.modules.batchnorm import _NormBase
 
 from ..errors import TaskError
+from ..names import plain_name, plain_state_dict, with_plain_names
 from ..transport.task_wire import Buffer, FrozenTensor
 from ..transport.tensors import have_same_bits, is_storable
 from ..user_code.hidden_state import SCALARS, Change, ChangeWatch
@@ -110,7 +111,7 @@ def take_inventory(objective: Objective, dry_run_pass: DryRunPass, is_private: b
     # A view of a parameter changes with the weights, so it is neither state nor a constant.
     views = _views_of(trainable, registered + attributes)
     task = objective.task
-    declared = _named(registered + attributes, task.state)
+    declared = _named(registered + attributes, list(map(plain_name, task.state)))
     registered, attributes = (
         [slot for slot in slots if slot not in views and not is_declared_cache(task, slot.path)]
         for slots in (registered, attributes)
@@ -391,7 +392,7 @@ def _copy_values(slots: list[Slot]) -> dict[Slot, torch.Tensor]:
 
 
 def _state_dict_shapes(model: torch.nn.Module) -> dict[str, torch.Size | None]:
-    return {name: getattr(value, "shape", None) for name, value in model.state_dict().items()}
+    return {name: getattr(value, "shape", None) for name, value in plain_state_dict(model).items()}
 
 
 def _resembles_statistic(slot: Slot, has_changing_sibling: bool) -> bool:
@@ -408,7 +409,7 @@ def _resembles_statistic(slot: Slot, has_changing_sibling: bool) -> bool:
 
 
 def _check_trainable(model: torch.nn.Module, trainable: list[Slot]) -> None:
-    for name, parameter in model.named_parameters():
+    for name, parameter in with_plain_names(model.named_parameters()).items():
         if parameter.requires_grad and not is_storable(parameter):
             raise TaskError(
                 f"the parameter '{name}' is {parameter.dtype} with layout {parameter.layout}; "

@@ -16,6 +16,7 @@ from torch.nn import functional
 from ...task import Task
 from ..devices import Scalar, make_current, read_scalars, to_device
 from ..errors import TaskError
+from ..names import plain_name
 from ..transport.task_wire import BatchScores
 
 _RESERVED_METRICS = ("", "loss", "perplexity", "samples")
@@ -67,7 +68,7 @@ class Objective:
         # Warn only about modules that train() would have switched. One that overrides train() to
         # stay in eval mode does so on purpose.
         self._doubtful = [
-            name
+            plain_name(name)
             for name, module in self.model.named_modules()
             if module in in_eval and module.training and _may_be_in_eval_by_accident(module)
         ]

@@ -7,6 +7,7 @@ from fnmatch import fnmatchcase
 
 from ...task import Task
 from ..errors import TaskError
+from ..names import plain_name
 from ..transport.task_wire import Part
 from .inventory import Inventory
 from .slots import Slot
@@ -53,7 +54,7 @@ def _patterns(declared: object, node: int) -> Sequence[str]:
             f"Task.parts({node}) returned {declared!r:.60}, expected the name of a submodule, a "
             'pattern such as "layers.[0-3].*", a list of these, or None'
         )
-    return patterns
+    return list(map(plain_name, patterns))
 
 
 def _matches(slot: Slot, pattern: str) -> bool:

@@ -15,6 +15,7 @@ from typing import Any
 
 import torch
 
+from ..names import with_plain_names
 from .slots import Slot
 
 #: The role that an operation suggests for a parameter, by the name of its autograd node.
@@ -155,7 +156,7 @@ class ParameterUses:
 
 def parameter_roles(model: torch.nn.Module, slots: list[Slot], uses: ParameterUses) -> list[str]:
     """Returns the role of each slot. A table that the output layer shares is an embedding."""
-    modules = dict(model.named_modules())
+    modules = with_plain_names(model.named_modules())
     result, has_output = [], False
     for slot in slots:
         roles = [_role(slot, *_owner(name, modules), uses) for name in (slot.name, *slot.aliases)]

@@ -12,6 +12,7 @@ from typing import Any
 
 import torch
 
+from ..names import plain_name
 from ..transport.heap import addresses_of
 from ..transport.tensors import as_array, is_storable
 from ..user_code.hidden_state import sampling_stride
@@ -28,6 +29,7 @@ class Slot:
 
     def __init__(self, prefix: str, module: torch.nn.Module, table: Any, key: str | int) -> None:
         """The value is ``table[key]``. `table` is, for example, the module's ``_buffers``."""
+        prefix = plain_name(prefix)
         self.name = f"{prefix}.{key}" if prefix else str(key)
         #: The attribute that holds the value, which is the container for an entry of a list.
         self.path = prefix if isinstance(table, _Entries) else self.name

@@ -18,6 +18,7 @@ import torch
 from torch.optim import Optimizer
 
 from ..errors import TaskError
+from ..names import plain_name
 from ..transport.tensors import DTYPE_NAMES, aligned, is_storable, span_of
 from .loaded_state import LoadedState
 
@@ -366,13 +367,13 @@ class _Decoder:
         return result
 
     def _decode_parameter(self, name: str) -> torch.Tensor:
-        return self._parameters[name]
+        return self._parameters[plain_name(name)]  # a stored run may have the wrapper's names
 
     def _decode_id(self, name: str) -> int:
-        return id(self._parameters[name])
+        return id(self._decode_parameter(name))
 
     def _decode_view(self, name: str, shape: list[int], strides: list[int], offset: int) -> Any:
-        data = self._parameters[name].data
+        data = self._decode_parameter(name).data
         return data.as_strided(shape, strides, data.storage_offset() + offset)
 
     def _decode_alias(self, index: int) -> torch.Tensor:

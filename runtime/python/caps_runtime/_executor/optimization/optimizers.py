@@ -18,6 +18,7 @@ import torch
 from ...task import Task
 from ..errors import TaskError
 from ..model.guards import is_declared_cache, watch_task
+from ..names import with_plain_names
 from ..transport.task_wire import OptimizerDescription, ScheduleTable
 from ..user_code.hidden_state import ChangeWatch
 from .hooks import Hook, ModelHooks
@@ -140,7 +141,7 @@ class TaskOptimizer:
 
     def __init__(self, task: Task, field: str, model: torch.nn.Module) -> None:
         self.field = field
-        self.parameters = dict(model.named_parameters())
+        self.parameters = with_plain_names(model.named_parameters())
         self.trainable = [tensor for tensor in self.parameters.values() if tensor.requires_grad]
         self._task, self._model, self._hooks = task, model, ModelHooks(model)
         self._make = getattr(task, field)

@@ -22,6 +22,7 @@ from typing import Any
 import numpy as np
 import torch
 
+from ..names import WRAPPED
 from ..transport.tensors import as_array, is_storable
 from .generators import GENERATOR_TYPES, global_names
 from .sources import is_library_file
@@ -208,7 +209,7 @@ def _table_of(owner: Any, name: Any) -> Any:
 
 
 def _path(parent: str, owner: Any, name: Any) -> str:
-    if name is None or _is_builtin_iterator(owner):
+    if name is None or (type(name) is str and name == WRAPPED) or _is_builtin_iterator(owner):
         return parent
     if isinstance(owner, (dict, list, tuple)):
         return f"{parent}[{name!r}]"
