@@ -76,7 +76,8 @@ caps_pytest_folder(reports
   columns landscape_figures report report_figures study study_file study_rules
   study_results study_slurm time_curves)
 caps_pytest_folder(security
-  approval noise non_interference policy privacy private_data sensitivity)
+  approval client_independence noise non_interference policy privacy private_data
+  private_runs sensitivity)
 caps_pytest_folder(training
   data_loading evaluation federated_data gpt gradients loss_scaling metrics
   learning_rates steps stopping task_optimizers task_semantics tensor_policies)
@@ -106,6 +107,7 @@ caps_pytest(policy_variants ${python} ${here}/security/test_policy_variants.py
   LABELS long REQUIRES python.pip_install)
 set_property(TEST python.peer_algorithm python.policy python.policy_variants python.privacy
   python.approval python.sensitivity python.slow_hosts
+  python.client_independence python.private_runs
   python.capabilities APPEND PROPERTY ENVIRONMENT_MODIFICATION
   CAPS_TEST_ALGORITHMS=set:$<TARGET_FILE:test_algorithms>)
 set_property(TEST python.study APPEND PROPERTY ENVIRONMENT_MODIFICATION

@@ -127,6 +127,7 @@ def test_private_handlers_equal_the_built_in(sandbox, settings):
         ("server", "calling", "gather(node.clients.sample(1))", "cannot sample 1 clients"),
         ("server", "calling", "gather(range(4), quorum=1)", "who answers"),
         ("server", "calling", "gather(range(4)), gather(range(4))", "one gather per round"),
+        ("server", "calling", "gather(range(4), deadline=1)", "make the others late"),
         ("server", "calling", "node.now", "secret sample"),
         ("server", "calling", "node.after(1, then=self.aggregate)", "secret sample"),
         ("clients", "answering", "node.post([4], {'delta': delta})", "would bypass"),

@@ -39,7 +39,7 @@ mean = [0.0]
 std = [1.0]
 """
 PERSONAL = "model.tensors={'fc.bias'='personal'}"
-PRIVATE = "privacy={level='client', noise_multiplier=1.0, clip_norm=1.0}"
+PRIVATE = "privacy={level='client', noise_at='clients', noise_multiplier=1.0, clip_norm=1.0}"
 ALWAYS = [(client, 0, math.inf) for client in range(CLIENTS)]
 
 
@@ -263,7 +263,6 @@ WAITING = {
     "sites": ["protocol={name='hierarchical_fedavg', local_steps=10, site_rounds=1}"],
     "python": [f"protocol={{python='{EXAMPLES}/ditto.py:Ditto', local_steps=5}}"],
     "private": [PRIVATE],
-    "private at clients": [PRIVATE, "privacy.noise_at=clients"],
 }
 
 

@@ -71,6 +71,7 @@ FEATURES = {
 #: The pairs that none of the protocols accepts.
 REFUSED = {
     *((name, "privacy") for name in ("median", "overlap", "personal")),
+    *((name, "privacy") for name in ("duration", "restart", "availability")),
     *((name, "parts") for name in ("compression", "median", "personal", "target", "privacy")),
     ("privacy", "changing attribute"),
 }

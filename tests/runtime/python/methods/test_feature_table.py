@@ -222,6 +222,26 @@ membership on a ring. `Task.aligned` with a dataset per node refuses `data.valid
 """
 
 
+#: security/test_client_independence.py and extensions/test_capabilities.py test these.
+PRIVACY_TEXT = """## Client-level privacy
+
+If the server adds the noise, one client must not
+[change what the others contribute](../how_to/privacy.md#noise-at-the-server). "No" means that the
+scenario is refused, or that the run ends with an error when the protocol tries it.
+
+| feature | noise at the server | noise at the clients |
+|---|---|---|
+| `protocol.deadline`, or a deadline, timer or `cancel` in a protocol | no | yes |
+| `[availability]` | no | yes |
+| `[[fault]]`, except for nodes that are Byzantine from the start | no | yes |
+| elastic membership, or continuing without a lost client | no | yes |
+| `training.duration`, or `[stopping]` with evaluations by time | no | yes |
+| quorums, over-selection, buffers of uploads, sites | no | no |
+| robust aggregation, weights by samples, personal layers | no | no |
+| slow links, message loss, compression, adaptive clipping | yes | yes |
+"""
+
+
 def task_table():
     lines = [f"| feature | {' | '.join(DECLARATIONS)} |", "|---" * (len(DECLARATIONS) + 1) + "|"]
     for name, _, refused in TASK_FEATURES:
@@ -275,7 +295,7 @@ def table():
             cells.append(f"no ({number})" if number else works)
         lines.append(f"| {protocol} | {' | '.join(cells)} |")
     notes = [f"{number}. {reason}" for number, (reason, *_) in enumerate(REFUSALS, 1)]
-    return "\n".join([*lines, "", *notes, "", *task_table(), ""])
+    return "\n".join([*lines, "", *notes, "", *task_table(), "", PRIVACY_TEXT])
 
 
 def test_the_published_table_is_current():

@@ -125,7 +125,7 @@ def test_two_hosts_compute_the_same_weights(recorded, address):
     token = recorded.command("cluster", "add", "b", "--identity=cluster")
     (recorded.path / "token").write_text(token)
     join = "join", address, "--token-file=token", "--identity=b", "--once", "--threads=1"
-    with recorded.start(*join, "--allow-code=.") as agent:
+    with recorded.start(*join, "--allow-code=.", "--allow-read=.") as agent:
         try:
             recorded.train("ring", out="hosts", flags=["--hosts=hosts.toml", "--clock=real"])
             assert "options:" in agent.communicate(timeout=60)[0]

@@ -67,7 +67,9 @@ def test_a_budget_needs_a_scenario(pair):
 def test_join_refuses_an_unfit_scenario_at_once(pair, text, error):
     pair.write("s.toml", text)
     pair.write("host/reader.py", READER)
-    assert error in pair.host.command("join", pair.address, *BUDGET, "--allow-code=reader", code=2)
+    assert error in pair.host.command(
+        "join", pair.address, *BUDGET, *pair.own_files, "--allow-code=reader", code=2
+    )
 
 
 def test_only_the_owner_sees_the_values_that_differ(pair):

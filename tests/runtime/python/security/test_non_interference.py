@@ -12,9 +12,6 @@ import re
 import sqlite3
 
 import pytest
-import torch
-
-import caps_runtime as caps
 
 TABLE = "age,illness,y\n" + "30,flu,0\n50,cold,1\n" * 3
 MARK = "RARE_ILLNESS"
@@ -142,15 +139,3 @@ def test_without_privacy_the_row_reaches_the_results(sandbox):
     for name in "summary.json", "metrics.csv", "protocol.csv", "log.txt", "run.caps":
         assert plain[name] != marked[name]
     assert f"a rare row: 977,{MARK},1" in marked["summary.json"]["warnings"]
-
-
-def test_a_task_that_is_pickled_into_a_private_run_gets_a_warning(tmp_path):
-    data = torch.utils.data.TensorDataset(torch.eye(8), torch.arange(8) % 2)
-    scenario = {
-        "nodes": {"count": 2},
-        "protocol": {"name": "fedavg"},
-        "training": {"rounds": 1},
-        "privacy": {"level": "client", "noise_multiplier": 1},
-    }
-    with pytest.warns(RuntimeWarning, match="delete it before you share the run"):
-        caps.run(scenario, caps.Task(torch.nn.Linear(8, 2), data), out=tmp_path / "out")

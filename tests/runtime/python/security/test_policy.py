@@ -64,6 +64,7 @@ class Pair:
         )
         self.create_cluster()
         self.log, self.exit_code = "", None
+        self.own_files = ["--allow-read=."]
 
     def create_cluster(self):
         self.head.command("cluster", "init", "cluster", "--name=head")
@@ -80,6 +81,7 @@ class Pair:
     def serve(self, *flags):
         """Runs `join`, and keeps its output in `log`."""
         join = ["join", self.address, "--identity=identity", "--threads=1"]
+        join += [] if "--trust" in flags else self.own_files
         with self.host.start(*join, "--token-file=token", "--keep-identity", *flags) as agent:
             try:
                 yield
@@ -112,6 +114,13 @@ class Pair:
 def pair(tmp_path):
     with reserved_address() as address:
         yield Pair(tmp_path, address)
+
+
+def test_a_file_in_the_working_directory_needs_permission(pair):
+    pair.own_files = []
+    output = pair.train()
+    assert "leads outside" in output
+    assert "--allow-read" in output
 
 
 def test_a_file_outside_the_working_directory_needs_permission(pair):

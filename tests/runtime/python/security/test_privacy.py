@@ -408,7 +408,8 @@ def test_steps_that_a_resume_repeats_are_counted(lab):
             time.sleep(0.01)
         run.send_signal(signal.SIGKILL)
     before = counted(lab.path)
-    assert "from the beginning" in lab.sandbox.command("resume", "out")
+    assert "pass --from-start" in lab.sandbox.command("resume", "out", code=2)
+    assert "from the beginning" in lab.sandbox.command("resume", "out", "--from-start")
     assert lab.summary()["privacy"]["mechanisms"][0]["steps"] == before + 60
 
 
@@ -482,10 +483,10 @@ def test_epsilon_is_unknown_after_a_resume_without_the_ledger(lab):
     assert lab.summary()["epsilon"] is None
 
 
-@pytest.mark.parametrize("level", ["sample", "client"])
+@pytest.mark.parametrize("level", [["privacy.level=sample"], CLIENTS])
 def test_a_client_may_miss_a_deadline(lab, level):
     late = ["protocol.local_steps=3", "protocol.deadline=45ms", "node=[{id=1, slowdown=2}]"]
-    lab.train(*ROUND, "training.rounds=4", *late, f"privacy.level={level}", NO_NOISE)
+    lab.train(*ROUND, *level, "training.rounds=4", *late, NO_NOISE)
     with open(lab.path / "out/protocol.csv") as file:
         counts = [
             float(row["value"]) for row in csv.DictReader(file) if "late_clients" in row.values()
@@ -592,7 +593,7 @@ def test_the_epsilon_of_a_lost_host_is_unknown(clinic):
     settings += ["training.steps=1000000", "evaluation.every=1000000steps", "compute.delay=10ms"]
     train = ["--scenario=../s.toml", "--hosts=hosts.toml", "--out=out", "--threads=1"]
     join = ["join", clinic.address, "--identity=identity", "--token-file=token", "--threads=1"]
-    agent = clinic.host.start(*join)
+    agent = clinic.host.start(*join, *clinic.own_files)
     with agent, clinic.head.start(*train, *(f"--set={setting}" for setting in settings)) as head:
         try:
             while counted(clinic.host.path) < 5:

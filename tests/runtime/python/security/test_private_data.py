@@ -98,6 +98,7 @@ class Silos:
             for name, host in self.hosts.items():
                 token = [] if (host.path / "identity").exists() else ["--token-file=token"]
                 join = ["join", self.address, "--identity=identity", "--threads=1", *token]
+                join += [] if "--trust" in policy else ["--allow-read=."]
                 host.environment["HOME"] = str(host.path)
                 agents[name] = stack.enter_context(host.start(*join, *policy))
                 stack.callback(agents[name].terminate)

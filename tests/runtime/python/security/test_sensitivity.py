@@ -30,6 +30,7 @@ TASK = "task.python=crafted.py:task"
 @pytest.fixture
 def train(sandbox):
     (sandbox.path / "s.toml").write_text(SCENARIO)
+    sandbox.environment["XDG_STATE_HOME"] = str(sandbox.path / "state")
     return lambda *settings: sandbox.train("s", *settings, flags=["--force"])
 
 
@@ -59,16 +60,30 @@ def influence(sandbox):
         "task.options.dtype=float64",
         "task.options.dtype=bfloat16",
         "task.autocast=bfloat16",
-        "task.options.reaction=raise",
-        "task.options.reaction=exit",
         "task.options.reaction=skip",
     ],
 )
 def test_a_row_that_overflows_in_a_task_counts_as_zero(sandbox, train, setting):
-    output = train(TASK, setting)
+    train(TASK, setting)
     assert influence(sandbox) == pytest.approx(1, abs=1e-3)
-    assert ("counts each sample as zero" in output) == ("reaction" in setting)
+
+
+@pytest.mark.matrix(2)
+@pytest.mark.parametrize("reaction", ["raise", "exit"])
+def test_on_the_real_clock_an_exception_counts_as_zero(sandbox, train, reaction):
+    train(TASK)
+    expected = {name: tensor.clone() for name, tensor in sandbox.weights(node=2).items()}
+    output = train(TASK, f"task.options.reaction={reaction}", "clock.kind=real")
+    torch.testing.assert_close(sandbox.weights(node=2), expected, atol=1e-10, rtol=1e-5)
+    assert "counts each sample as zero" in output
     assert "as zero" not in (sandbox.path / "out/log.txt").read_text()
+
+
+@pytest.mark.parametrize("privacy", [[], ["privacy.level=client", "privacy.noise_at=clients"]])
+def test_a_simulation_fails_with_the_error_of_the_task(sandbox, train, privacy):
+    settings = TASK, "task.options.reaction=raise", "protocol.name=fedavg", *privacy
+    output = sandbox.train("s", *settings, "training={rounds=1, steps=0}", code=1)
+    assert "the loss is not finite" in output.rpartition("error: node")[2]
 
 
 @pytest.mark.matrix(6)
@@ -172,6 +187,7 @@ def test_a_failed_step_of_a_client_leaves_its_weights_unchanged(sandbox, train):
         "task.python=crafted.py:task_that_fails_late",
         "protocol={name='fedavg', local_steps=3}",
         "training={rounds=1, batch_size=0}",
+        "clock.kind=real",
         "privacy={level='client', noise_at='clients', noise_multiplier=1e-12, clip_norm=1}",
     )
     assert "counts each local step as zero" in output

@@ -127,6 +127,26 @@ def prepared(noise=100.0, clip=0.01):
     return caps.Task(model, data, data)
 
 
+def with_target(is_direct=False):
+    """Asks Opacus for epsilon 3 in two epochs, with batches of 4 of all 16 samples."""
+    import opacus
+    from opacus.accountants.utils import get_noise_multiplier
+
+    data, model = images(), network()
+    target = {"target_epsilon": 3, "target_delta": 1e-4, "epochs": 2}
+    arguments = {
+        "module": model,
+        "optimizer": torch.optim.SGD(model.parameters(), lr=0.1),
+        "data_loader": DataLoader(data, batch_size=4),
+        "max_grad_norm": 1,
+    }
+    engine = opacus.PrivacyEngine(accountant="rdp")
+    if is_direct:
+        noise = get_noise_multiplier(sample_rate=0.25, **target)
+        return caps.Task(engine.make_private(noise_multiplier=noise, **arguments)[0], data)
+    return caps.Task(engine.make_private_with_epsilon(**target, **arguments)[0], data)
+
+
 def wrapped():
     import opacus
 
