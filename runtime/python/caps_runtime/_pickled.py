@@ -1,7 +1,8 @@
 """Stores a task, protocol or compressor that was passed as a Python object in a run directory.
 
 The runtime loads code only as "file.py:name". Each object therefore becomes a pickle, and a small
-generated Python file that loads it. Python executors, forks and replays all use these files.
+generated Python file that loads it. Python executors, forks and replays all use these files. The
+pickle of a private run's task is not stored there; see `_private_tasks`.
 """
 
 from __future__ import annotations
@@ -17,11 +18,14 @@ import re
 import sys
 from collections import defaultdict
 from collections.abc import Callable, Iterable
+from dataclasses import dataclass, field
+from functools import partial
 from pathlib import Path
 from types import CodeType, ModuleType
 from typing import Any
 
-from . import _files
+from . import _files, _private_tasks
+from ._errors import InputError
 from .compressor import Compressor
 from .protocol import _Protocol
 from .task import Task
@@ -31,6 +35,11 @@ _GRADIENT_HOOKS = {
     "_backward_hooks": "register_hook",
     "_post_accumulate_grad_hooks": "register_post_accumulate_grad_hook",
 }
+
+#: Finds the name of a module of Opacus in a pickle, after an opcode and its length.
+_OPACUS = re.compile(rb"\x8c.opacus[.\x94]", re.DOTALL)
+
+_PRIVATE_SCENARIO = re.compile(r'^\[privacy\]\nlevel = "(?!none)', re.MULTILINE)
 
 #: For each class name, cloudpickle's random IDs in the order in which this process has met them.
 _CLASS_IDS: dict[str, dict[str, int]] = defaultdict(dict)
@@ -53,18 +62,35 @@ __source_directory__ = {source_directory!r}
 def _load():
     if sys.version_info[:2] != {version}:
         raise RuntimeError("this {what} needs Python {version[0]}.{version[1]}; set CAPS_PYTHON")
-    file = Path(__file__).with_suffix(".pt")
-    if not file.exists():  # the run has been moved
-        file = Path(globals().get("__run_directory__") or file.parent, file.name)
-    data = file.read_bytes()
-    if hashlib.sha256(data).hexdigest() != {digest!r}:
-        raise RuntimeError(f"{{file}} has changed since the run started")
+{read}
     sys.path += [entry for entry in {path!r} if entry not in sys.path]
     torch.set_default_dtype({dtype})
     return torch.load(io.BytesIO(data), weights_only=False)
 
 
 '''
+
+_READ_STORED = """\
+    file = Path(__file__).with_suffix(".pt")
+    if not file.exists():  # the run has been moved
+        file = Path(globals().get("__run_directory__") or file.parent, file.name)
+    data = file.read_bytes()
+    if hashlib.sha256(data).hexdigest() != {digest!r}:
+        raise RuntimeError(f"{{file}} has changed since the run started")"""
+
+_READ_HELD = """\
+    import os
+
+    file = Path(os.environ.get("CAPS_" + Path(__file__).stem.upper(), ""))
+    if not file.is_file():
+        raise RuntimeError(
+            "a run with [privacy] does not store its task; pass it again, as in "
+            "caps_runtime.load(folder, trust=True, task=task).resume(); other hosts and commands "
+            'need the task as "file.py:function"'
+        )
+    data = file.read_bytes()"""
+
+_TASK_ADVICE = "pass a function that creates this object and returns the Task"
 
 _MAKE_TASK = """\
 def make_task(**options):
@@ -77,8 +103,17 @@ def make_task(**options):
 """
 
 
+@dataclass
+class Privacy:
+    """Says whether the scenario sets ``[privacy]``, and holds the tasks that must not be stored."""
+
+    is_set: bool = False
+    tasks: list[_private_tasks.Held] = field(default_factory=list)
+
+
 def settings(
     folder: Path,
+    privacy: Privacy | None = None,
     *,
     task: Task | Callable[..., Task] | str | None = None,
     protocol: type | str | None = None,
@@ -96,12 +131,25 @@ def settings(
         keys["protocol.compressor"] = "python"
         keys["protocol.compressor_class"] = entry_point(compressor, _save_compressor)
     if task is not None:
-        keys["task.python"] = entry_point(task, _save_task)
+        keys["task.python"] = entry_point(task, partial(_save_task, privacy=privacy))
     return keys
 
 
-def _save_task(task: Task | Callable[..., Task], folder: Path) -> str:
-    """Pickle `task` into `folder` and return the value of `task.python` that loads it."""
+def hold_again(task: Task | Callable[..., Task], folder: Path) -> _private_tasks.Held:
+    """Provide the task of the private run in `folder`, which does not store it."""
+    found = re.search(
+        r"pickled_task_[0-9a-f]{8}_([0-9a-f]{8})", _files.read_text(folder / "scenario.toml")
+    )
+    if found is None or (folder / f"{found[0]}.pt").exists():
+        raise InputError(f"task: {folder} has its own; pass one only for a run with [privacy]")
+    data = _pickle("task", _checked(task), _TASK_ADVICE)
+    # The ledger assumes that each node keeps its samples.
+    if _digest_of_samples(task) != found[1]:
+        raise InputError(f"task: its training data differs from that of {folder}, or its user does")
+    return _private_tasks.hold(found[0], data)
+
+
+def _checked(task: Any) -> Task | Callable[..., Task]:
     import torch
 
     if isinstance(task, torch.nn.Module) or not (isinstance(task, Task) or callable(task)):
@@ -109,8 +157,19 @@ def _save_task(task: Task | Callable[..., Task], folder: Path) -> str:
             'task: expected a Task, a function that returns one, or "file.py:function", '
             f"found {type(task).__name__}"
         )
-    advice = "pass a function that creates this object and returns the Task"
-    return f"{_save('task', task, _MAKE_TASK, advice, folder)}:make_task"
+    return task
+
+
+def _digest_of_samples(task: Task | Callable[..., Task]) -> str:
+    """Identify the training data. It omits the model, whose initial weights may be random."""
+    source = task.train if isinstance(task, Task) else task
+    return _private_tasks.digest(_pickle("task", source, _TASK_ADVICE, keeps_layout=False))[:8]
+
+
+def _save_task(task: Task | Callable[..., Task], folder: Path, privacy: Privacy | None) -> str:
+    """Pickle `task` and return the value of `task.python` that loads it."""
+    loader = _save("task", _checked(task), _MAKE_TASK, _TASK_ADVICE, folder, privacy)
+    return f"{loader}:make_task"
 
 
 def _save_protocol(protocol: type, folder: Path) -> str:
@@ -139,42 +198,61 @@ def _save_class(what: str, cls: type, folder: Path) -> str:
     return f"{_save(what, cls, definition, advice, folder)}:{cls.__name__}"
 
 
-def _save(what: str, value: Any, definition: str, advice: str, folder: Path) -> Path:
-    """Write the pickle and a loader that ends with `definition`, and return the loader."""
+def _save(
+    what: str,
+    value: Any,
+    definition: str,
+    advice: str,
+    folder: Path,
+    privacy: Privacy | None = None,
+) -> Path:
+    """Write a loader that ends with `definition`, provide its pickle, and return the loader."""
     import torch
 
-    def pickled(*, keeps_layout: bool) -> memoryview:
-        # Unlike plain pickling, torch.save preserves storage that tensors share.
-        data = io.BytesIO()
-        torch.save(value, data, _pickle_module(keeps_layout), pickle.HIGHEST_PROTOCOL)
-        return data.getbuffer()
-
-    def loader_of(data: memoryview) -> str:
+    def loader_with(read: str) -> str:
         script = getattr(sys.modules["__main__"], "__file__", None) or ""  # none in a notebook
         return _LOADER.format(
             what=what,
             source_directory=os.path.realpath(os.path.dirname(script)),
             dtype=torch.get_default_dtype(),
             version=sys.version_info[:2],
-            digest=hashlib.sha256(data).hexdigest(),
+            read=read,
             path=[os.path.abspath(entry) for entry in sys.path],
         )
 
-    try:
-        meaning = loader_of(pickled(keeps_layout=False))
-        data = pickled(keeps_layout=True)
-    except (pickle.PicklingError, RuntimeError, TypeError) as error:
-        raise TypeError(f"{what}: cannot send it to the executors ({error}); {advice}") from error
-    source = loader_of(data)
+    def loader_of(data: memoryview) -> str:
+        return loader_with(_READ_STORED.format(digest=hashlib.sha256(data).hexdigest()))
+
+    meaning = loader_of(_pickle(what, value, advice, keeps_layout=False))
+    data = _pickle(what, value, advice)
+    folder.mkdir(parents=True, exist_ok=True)
     # The file is named by its content. A changed object thus does not overwrite the files of an
     # earlier run in `folder`. The first digest omits where the code stands in its file, so that a
     # study can reuse its runs after a function has moved; see `without_layout`.
-    first, second = (hashlib.sha256(text.encode()).hexdigest()[:8] for text in (meaning, source))
-    loader = folder / f"pickled_{what}_{first}_{second}.py"
-    folder.mkdir(parents=True, exist_ok=True)
-    _files.write(loader.with_suffix(".pt"), data)
+    if privacy and (privacy.is_set or _OPACUS.search(data)):  # Opacus implies [privacy]
+        first, second = _private_tasks.digest(meaning.encode())[:8], _digest_of_samples(value)
+        source = loader_with(f"    # The training data is {second}.\n{_READ_HELD}")
+        loader = folder / f"pickled_{what}_{first}_{second}.py"
+        privacy.tasks.append(_private_tasks.hold(loader.stem, data))
+    else:
+        source = loader_of(data)
+        first, second = (hashlib.sha256(x.encode()).hexdigest()[:8] for x in (meaning, source))
+        loader = folder / f"pickled_{what}_{first}_{second}.py"
+        _files.write(loader.with_suffix(".pt"), data)
     _files.write(loader, source + definition)
     return loader
+
+
+def _pickle(what: str, value: Any, advice: str, *, keeps_layout: bool = True) -> memoryview:
+    import torch
+
+    # Unlike plain pickling, torch.save preserves storage that tensors share.
+    data = io.BytesIO()
+    try:
+        torch.save(value, data, _pickle_module(keeps_layout), pickle.HIGHEST_PROTOCOL)
+    except (pickle.PicklingError, RuntimeError, TypeError) as error:
+        raise TypeError(f"{what}: cannot send it to the executors ({error}); {advice}") from error
+    return data.getbuffer()
 
 
 def _pickle_module(keeps_layout: bool) -> ModuleType:
@@ -235,7 +313,7 @@ def _pickle_module(keeps_layout: bool) -> ModuleType:
 def _meaning_of_code(code: CodeType) -> list[Any]:
     """Return all fields of compiled code, except for those that locate it in its source."""
     fields = "name names varnames freevars cellvars argcount posonlyargcount kwonlyargcount"
-    names = [f"co_{field}" for field in [*fields.split(), "flags", "exceptiontable"]]
+    names = [f"co_{name}" for name in [*fields.split(), "flags", "exceptiontable"]]
     meaning: list[Any] = [repr([getattr(code, name) for name in names])]
     for instruction in dis.get_instructions(code):
         operand = instruction.argval
@@ -276,11 +354,15 @@ def without_layout(scenario: str) -> str:
 def remove_unused(folder: Path, scenarios: Iterable[Path]) -> None:
     """Delete the pickled tasks and classes in `folder` that none of the `scenarios` refers to.
 
-    `scenarios` are the paths of the scenario files of the runs that may still need them.
+    `scenarios` are the paths of the scenario files of the runs that may still need them. The
+    pickled task of a private run is deleted too: a library may have hidden its call of Opacus.
     """
-    text = "".join(_files.read_text(file) for file in scenarios if file.is_file())
+    texts = [_files.read_text(file) for file in scenarios if file.is_file()]
+    text = "".join(texts)
+    private = "".join(own for own in texts if _PRIVATE_SCENARIO.search(own))
     digest = "[0-9a-f]" * 8
     for what in ("task", "protocol", "compressor"):
         for file in folder.glob(f"pickled_{what}_{digest}_{digest}.p[ty]"):
-            if file.stem not in text:
+            is_private = what == "task" and file.suffix == ".pt" and file.stem in private
+            if file.stem not in text or is_private:
                 file.unlink()

@@ -22,7 +22,7 @@ from pathlib import Path
 from typing import Any, NamedTuple, TextIO
 from urllib.parse import unquote, urlparse
 
-from . import _fork_server
+from . import _fork_server, _private_tasks
 from ._callbacks import CallbackServer
 from ._console import unwrapped
 from ._errors import RunError, printable
@@ -103,6 +103,7 @@ def start(
                 **os.environ,
                 "CAPS_PYTHON": interpreter(),
                 **server.environment,
+                **_private_tasks.variables(),
                 **(variables or {}),
             },
             stdin=None if foreground else subprocess.DEVNULL,

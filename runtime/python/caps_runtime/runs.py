@@ -20,7 +20,7 @@ from functools import cached_property
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from . import _pickled, _program, _scenario
+from . import _pickled, _private_tasks, _program, _scenario
 from ._callbacks import Callback, CallbackServer
 from ._errors import InputError, RunError, with_trust_hint
 from .cursor import Cursor
@@ -47,6 +47,8 @@ class Run:
     def __init__(self, folder: Path, *, trust: bool = False) -> None:
         self.folder = folder.absolute()
         self.trust = trust
+        #: The task of a private run, which its directory does not have.
+        self._tasks: list[_private_tasks.Held] = []
 
     def __repr__(self) -> str:
         return f"<Run in {self.folder}>"
@@ -218,7 +220,9 @@ class Run:
         command = ["fork", str(self._recording()), *_set_flags(overrides)]
         with _output_folder(out, f"{self.folder.name}-fork", force) as folder:
             command += _program.flags(at=at, out=folder, force=force, threads=threads, quiet=quiet)
-            return _train(command + _program.flags(trust=self.trust), Run(folder, trust=self.trust))
+            result = Run(folder, trust=self.trust)
+            result._tasks = self._tasks
+            return _train(command + _program.flags(trust=self.trust), result)
 
     def resume(
         self,
@@ -284,23 +288,34 @@ class Run:
         return file
 
 
-def load(folder: str | os.PathLike[str], *, trust: bool = False) -> Run:
+def load(
+    folder: str | os.PathLike[str],
+    *,
+    trust: bool = False,
+    task: Task | Callable[..., Task] | None = None,
+) -> Run:
     """Open the results of an earlier run.
 
     Args:
         folder: The run directory, or the run.caps in it.
         trust: Allow `fork`, `resume`, `replay` and `viewer` to execute the run's Python
             code and plugins.
+        task: The `Task` or function with which a run with ``[privacy]`` was started. Such a run
+            does not store it, so those four methods need it again.
 
     Raises:
         FileNotFoundError: `folder` is not a run directory.
+        RunError: The run needs no `task`, or had other training data.
     """
     path = Path(folder).expanduser()
     if path.name == "run.caps":
         path = path.parent
     if not any((path / name).is_file() for name in ("metrics.csv", "run.caps", "summary.json")):
         raise FileNotFoundError(f"{path}: not a run directory; expected summary.json or run.caps")
-    return Run(path, trust=trust)
+    result = Run(path, trust=trust)
+    if task is not None:
+        result._tasks.append(_pickled.hold_again(task, path))
+    return result
 
 
 def run(
@@ -325,7 +340,8 @@ def run(
         task: Replaces the scenario's model and data. Pass a `Task`, a function that returns one, or
             "file.py:function". Each Python executor calls the function with `task.options` as
             keyword arguments. A `Task` or function is pickled into the run directory, so training
-            does not modify the caller's model.
+            does not modify the caller's model. With ``[privacy]``, the pickle is not stored, and
+            exists only as long as the returned `Run`; see `load`.
         overrides: Settings that take precedence, such as `{"optimizer.lr": 0.1}`.
         protocol: Replaces the scenario's protocol: a subclass of `Protocol`, `PeerProtocol` or
             `FederatedProtocol`, which is pickled like a task, or "file.py:Class".
@@ -371,10 +387,12 @@ def run(
         command += _program.flags(out=folder, force=True)
         command += _set_flags(_pickled.settings(folder, protocol=protocol, compressor=compressor))
         command += _set_flags(overrides)
-        command += _set_flags(_pickled.settings(folder, task=task))
-        if task is not None and not isinstance(task, str):
-            stack.callback(_warn_of_private_pickle, folder, folder, _summary_time(folder))
-        return _train([*command, *args], Run(folder, trust=True), server)
+        given = scenario if isinstance(scenario, Mapping) else {"include": scenario}
+        privacy = _pickled.Privacy(_private_tasks.sets_privacy([given, overrides, args]))
+        command += _set_flags(_pickled.settings(folder, privacy, task=task))
+        result = Run(folder, trust=True)
+        result._tasks = privacy.tasks
+        return _train([*command, *args], result, server)
 
 
 def _refuse_in_executor(function: str) -> None:
@@ -383,23 +401,6 @@ def _refuse_in_executor(function: str) -> None:
         raise RuntimeError(
             f"caps_runtime.{function} was called in an executor, which imports the file of "
             'the task or protocol; move the call under `if __name__ == "__main__":`'
-        )
-
-
-def _warn_of_private_pickle(folder: Path, run: Path, earlier: int | None = None) -> None:
-    """Warn if a run with ``[privacy]`` left a pickled task, which may hold the training data.
-
-    `folder` holds the pickle, and `run` the results. `earlier` is the modification time that
-    summary.json had before the run, so that the summary of an older run is ignored.
-    """
-    has_results = _summary_time(run) not in (None, earlier)
-    if has_results and "privacy" in json.loads((run / "summary.json").read_text()):
-        warnings.warn(
-            f"{folder}/pickled_task_*.pt holds the task with any data that it refers to, which "
-            "[privacy] does not protect; delete it before you share the run, or pass the task as "
-            '"file.py:function"',
-            RuntimeWarning,
-            stacklevel=4,
         )
 
 

@@ -18,9 +18,9 @@ from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from .. import _pickled, _scenario
+from .. import _pickled, _private_tasks, _scenario
 from .._errors import RunError
-from ..runs import _refuse_in_executor, _warn_of_private_pickle
+from ..runs import _refuse_in_executor
 from ..task import Task
 from .results import StudyResults
 
@@ -51,7 +51,8 @@ def study(
             protocol class or a protocol's name, and a method or setting may have its own `task`,
             `protocol` and `compressor`, like the arguments below. `name` names the study.
         overrides: Settings for every scenario, such as `{"training.epochs": 2}`.
-        task: Replaces the task of the base scenario, as in `run`. An object is pickled into `out`.
+        task: Replaces the task of the base scenario, as in `run`. An object is pickled into `out`,
+            unless the study sets ``[privacy]``.
             Completed runs are reused as long as its code and data stay the same.
         protocol: Replaces the protocol of the base scenario, in the same way.
         compressor: Replaces the compressor of the base scenario, in the same way.
@@ -86,7 +87,9 @@ def study(
     else:
         document, name = read_file(Path(definition).expanduser())
     folder = default_folder(name) if out is None else Path(out).expanduser()
-    code = _pickled.settings(folder, task=task, protocol=protocol, compressor=compressor)
+    given = definition if isinstance(definition, Mapping) else {"include": definition}
+    privacy = _pickled.Privacy(_private_tasks.sets_privacy([given, overrides]))
+    code = _pickled.settings(folder, privacy, task=task, protocol=protocol, compressor=compressor)
     options = Options(
         base_settings=tuple(_scenario.assignments(code)),
         settings=tuple(_scenario.assignments(overrides or {})),
@@ -100,7 +103,7 @@ def study(
     )
     log = (lambda line: None) if quiet else print
     if isinstance(definition, Mapping):
-        document = Document.of(_plain_definition(definition, folder))
+        document = Document.of(_plain_definition(definition, folder, privacy))
     finished = run_study(document, name, options, log)
     log(f"\n{finished.text.rstrip()}")
     scenarios = [*folder.glob("**/seed-*/scenario.toml"), *folder.glob("**/best.toml")]
@@ -118,16 +121,20 @@ def raise_on_failure(finished: Finished) -> None:
         raise RunError(f"{reason}; see {finished.folder / 'study.html'}", exit_code)
 
 
-def _plain_definition(definition: Mapping[str, Any], folder: Path) -> dict[str, Any]:
+def _plain_definition(
+    definition: Mapping[str, Any], folder: Path, privacy: _pickled.Privacy
+) -> dict[str, Any]:
     """Return the keys of a study, with scenario keys in place of Python objects."""
     keys = {key: value for key, value in definition.items() if key != "name"}
     for kind in ("methods", "settings"):
         if isinstance(keys.get(kind), Mapping):  # the parser refuses anything else
-            keys[kind] = {label: _plain_part(part, folder) for label, part in keys[kind].items()}
+            keys[kind] = {
+                label: _plain_part(part, folder, privacy) for label, part in keys[kind].items()
+            }
     return keys
 
 
-def _plain_part(part: Any, folder: Path) -> Any:
+def _plain_part(part: Any, folder: Path, privacy: _pickled.Privacy) -> Any:
     """Pickle the task and the classes of a method or setting, and return its scenario keys."""
     if isinstance(part, str) and ":" not in part:
         return {"protocol.name": part}
@@ -145,15 +152,11 @@ def _plain_part(part: Any, folder: Path) -> Any:
     others = {key: value for key, value in part.items() if key not in code}
     if isinstance(code.get("protocol"), str) and ":" not in code["protocol"]:
         others = {"protocol.name": code.pop("protocol"), **others}
-    return _pickled.settings(folder, **code) | others
+    return _pickled.settings(folder, privacy, **code) | others
 
 
 def _warn(finished: Finished, *, quiet: bool) -> None:
-    """Warn of pickled private data and, if no table was printed, of too narrow searches."""
-    if any(finished.folder.glob("pickled_task_*.pt")):
-        for trial in finished.all_trials:
-            if trial.outcome and trial.outcome.is_final:
-                _warn_of_private_pickle(finished.folder, trial.folder)
+    """Warn of too narrow searches, if no table was printed."""
     for search in finished.searches.values() if quiet else []:
         for text in search.warnings:
             warnings.warn(text, RuntimeWarning, stacklevel=3)

@@ -67,6 +67,7 @@ class ReadLog:
         def note_variable(environment: Any, name: Any) -> Any:
             frame = _caller(sys._getframe(1), _LOOKUP_MODULES)
             is_ours = _module_name(frame).startswith(_OWN_PACKAGE)
+            is_ours |= os.fsdecode(name).startswith("CAPS_PICKLED_TASK_")  # a changing path
             if not (is_ours or is_library_file(frame.f_code.co_filename)):
                 self._write("variable", os.fsdecode(name), None)
             return look_up(environment, name)
