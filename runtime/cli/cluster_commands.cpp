@@ -98,8 +98,8 @@ void add_policy_options(CLI::App& app, join_options& options) {
     return add_path_option(app, name, value, text)->excludes(trust);
   };
   repeatable(add("--allow-read", allowed.readable,
-                 "Directory or file that runs may read, besides the current "
-                 "directory and the standard datasets; repeatable"))
+                 "Directory or file that runs may read, besides the "
+                 "standard datasets; repeatable"))
     ->check(CLI::ExistingPath);
   repeatable(
     add("--allow-code", allowed.code,

@@ -208,10 +208,6 @@ host_policy make_host_policy(const host_permissions& permissions,
   host_policy result{.is_enforced = true, .code = permissions.code};
   std::vector<fs::path> readable{permissions.readable.begin(),
                                  permissions.readable.end()};
-  // The working directory is readable unless it is "/". Services and containers
-  // start there, and would expose the whole file system.
-  if (fs::current_path().has_relative_path())
-    readable.push_back(fs::current_path());
   readable.emplace_back(system_data_folder);
   for (const auto& [name, dataset] : published_datasets())
     readable.push_back(data_folder() / name);

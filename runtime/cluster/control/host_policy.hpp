@@ -14,8 +14,7 @@
 
 namespace caps {
 
-/// What the owner of a host allows, in addition to the working directory and
-/// the standard datasets.
+/// What the owner of a host allows, in addition to the standard datasets.
 struct host_permissions {
   /// Directories or files that a run may read.
   std::vector<std::string> readable;
