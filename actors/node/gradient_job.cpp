@@ -193,7 +193,9 @@ void gradient_job::compute_gradient() {
     // The recording and the search for divergence then get only the norm.
     request.measures_norm
       = (is_inner_step || measures_gradient())
-        && (environment->events != nullptr || environment->is_elastic);
+        && ((environment->events != nullptr
+             && environment->disclosures.allows(disclosure::trace))
+            || environment->is_elastic);
     request.optimizer = optimizer.get();
     summary = environment->model->step_gradient(tensors, request);
   }

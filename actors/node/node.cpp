@@ -416,7 +416,7 @@ void node::handle(const start_training& signal) {
     }
     parts_.reporter.record_weights(snapshot_reason::start);
     if (parts_.environment->evaluates_at_start && signal.step == 0
-        && parts_.config.duties.reports_model)
+        && signal.elapsed == 0 && parts_.config.duties.reports_model)
       results_.report(node_reporter::trigger::start);
     parts_.status.guarded([&] {
       parts_.protocol->process_start(duration{0});

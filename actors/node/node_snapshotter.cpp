@@ -10,11 +10,17 @@
 // A marker tells its receiver that the sender's earlier messages precede the
 // snapshot. Markers go to the coordinator and the evaluator, and to the
 // neighbors if the run has several processes.
+//
+// Under client-level privacy, nodes save only what they have released: the
+// server the state that follows from its noised sums, and a client next to
+// nothing. No messages are saved, so the pending round is repeated.
 
 #include "actors/node/node_snapshotter.hpp"
 
 #include "messages/base/errors.hpp"
 #include "models/io/state_archive.hpp"
+#include "models/tensor/random_state.hpp"
+#include "models/tensor/state_values.hpp"
 
 #include <fmt/format.h>
 
@@ -28,13 +34,47 @@ bool node_snapshotter::is_settled() const noexcept {
   // saved.
   if (parts_.environment->protocol->program())
     return false;
+  // A restored run starts all nodes that have not finished, and needs a server.
+  if (is_withheld() && !parts_.status.is_training())
+    return parts_.status.is_finished() && parts_.training.idles();
   return parts_.status.is_finished()
          || (membership_.is_settled() && computation_.is_settled()
              && !parts_.status.is_paused()
              && !parts_.messenger.links().is_partitioned());
 }
 
+bool node_snapshotter::is_withheld() const noexcept {
+  return !parts_.disclosures.allows(disclosure::trace);
+}
+
+void node_snapshotter::visit_released_state(state_visitor& visitor) {
+  if (parts_.environment->is_elastic)
+    visit_nested(visitor, "membership", membership_);
+  auto is_finished = parts_.status.is_finished();
+  visit_value(visitor, "is_finished", is_finished);
+  if (is_finished)
+    parts_.status.enter(node_status::phase::finished);
+  if (is_state_reader(visitor)) // it has joined by now
+    parts_.config.absent = false;
+  auto shows_rounds = parts_.disclosures.allows(disclosure::participation);
+  if (shows_rounds)
+    parts_.messenger.visit_state(visitor);
+  if (parts_.training.idles()) {
+    auto step = shows_rounds ? parts_.step() : int64_t{0};
+    visit_value(visitor, "step", step);
+    return;
+  }
+  parts_.training.visit_state(visitor);
+  visit_random(visitor, "protocol stream", stepper_.stream());
+  call_scope scope{parts_.site("visit_state")};
+  visitor.enter("protocol");
+  parts_.protocol->visit_state(visitor);
+  visitor.leave();
+}
+
 void node_snapshotter::visit_state(state_visitor& visitor) {
+  if (is_withheld())
+    return visit_released_state(visitor);
   computation_.inspect([&] {
     // Membership comes first: restoring it sets the neighbors and may replace
     // the protocol instance, on which the later parts depend.
@@ -73,10 +113,13 @@ void node_snapshotter::save(int64_t number) {
       fmt::format("node {} cannot be saved in a run snapshot: {}", parts_.id(),
                   message_of(problem)));
   }
+  if (parts_.status.is_training())
+    result.view = parts_.views.number();
+  if (is_withheld())
+    return parts_.environment->events->save_node(std::move(result));
   // The snapshot must also include the messages in flight from these senders.
   if (parts_.status.is_training()) {
     result.computes = computation_.is_computing();
-    result.view = parts_.views.number();
     for (const auto& sender : parts_.config.in_neighbors)
       result.senders.push_back(sender.id);
   }
@@ -86,7 +129,9 @@ void node_snapshotter::save(int64_t number) {
 void node_snapshotter::save_and_mark(int64_t number) {
   save(number);
   snapshot_marker marker{
-    {parts_.id(), parts_.step(), parts_.messenger.sequence(), 0}, number};
+    parts_.disclosures.release(message_stamp{parts_.id(), parts_.step(),
+                                             parts_.messenger.sequence(), 0}),
+    number};
   parts_.reporter.send_marker(marker);
   if (parts_.events.has_remote_nodes())
     parts_.messenger.broadcast_control(caf::make_message(marker));
@@ -112,7 +157,9 @@ void node_snapshotter::save_if_deferred() {
 
 void node_snapshotter::handle_marker(const snapshot_marker& marker) {
   auto from = marker.stamp.source; // `no_node` for the coordinator
-  if (parts_.events.lacks_snapshot(marker.number)) {
+  // Without events, only the coordinator's marker makes a node save itself.
+  if (is_withheld() ? from == no_node && parts_.environment->events != nullptr
+                    : parts_.events.lacks_snapshot(marker.number)) {
     // Nobody expects a marker from a node that is finished or offline.
     if (parts_.status.is_training())
       save_and_mark(marker.number);

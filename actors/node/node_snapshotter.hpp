@@ -53,6 +53,13 @@ private:
   /// Waits for the pending computation and passes the state to the event sink.
   void save(int64_t number);
 
+  /// Whether [privacy] withholds the node's events and most of its state.
+  bool is_withheld() const noexcept;
+
+  /// Replaces `visit_state` if `is_withheld`. A node that is restored from this
+  /// state must be started again.
+  void visit_released_state(state_visitor& visitor);
+
   node_parts& parts_;
   node_computation& computation_;
   node_stepper& stepper_;

@@ -49,6 +49,12 @@ public:
   /// @throws error if the node has no noise
   std::optional<private_random> spend();
 
+  /// Returns the randomness for a step that `spend` has entered last.
+  /// @param unused how many earlier steps have drawn none
+  private_random noise_of_last_step(int64_t unused) const {
+    return random("noise", simulated_steps_ - 1 - unused);
+  }
+
   /// Returns further secret randomness, for the `index`-th use of `purpose`.
   private_random random(std::string_view purpose, int64_t index) const;
 
@@ -79,6 +85,17 @@ private:
 /// @param budget the privacy budget of any node; null without [privacy]
 inline bool protects_clients(const privacy_budget* budget) noexcept {
   return budget != nullptr && budget->config().mode != privacy_mode::gradients;
+}
+
+/// Whether a run snapshot may hold only what the server has released, as under
+/// client-level privacy on the real clock.
+inline bool saves_only_released(const privacy_budget* budget) noexcept {
+  return protects_clients(budget) && !budget->config().is_simulated();
+}
+
+/// See `privacy_config::awaits_all_clients`.
+inline bool awaits_all_clients(const privacy_budget* budget) noexcept {
+  return budget != nullptr && budget->config().awaits_all_clients;
 }
 
 } // namespace caps

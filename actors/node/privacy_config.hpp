@@ -70,6 +70,10 @@ struct privacy_scope {
 /// node's `privacy_budget` enforces them.
 struct privacy_config {
   privacy_mode mode = privacy_mode::gradients;
+  /// Whether every sampled client must be in the noised sum, as noise at the
+  /// server requires. It is false for a stored run that breaks this rule, so
+  /// that the run can be replayed; see client_independence.hpp.
+  bool awaits_all_clients = false;
   /// Limit on the L2 norm of a sample's gradient or of a client's update.
   double clip_norm = 1;
   adaptive_clipping adaptive{};

@@ -11,6 +11,7 @@
 #include "messages/base/atomic_file.hpp"
 #include "messages/base/errors.hpp"
 #include "messages/base/files.hpp"
+#include "messages/base/owner_only.hpp"
 
 #include <boost/interprocess/sync/file_lock.hpp>
 #include <fmt/format.h>
@@ -44,6 +45,10 @@ boost::interprocess::file_lock lock_ledger(const fs::path& file) {
   fs::create_directories(file.parent_path(), ignored);
   if (!std::ofstream{name, std::ios::app})
     throw refusal("make its directory writable");
+  restrict_to_owner(name);
+  // A directory that the user has named may have other purposes.
+  if (file.parent_path() == state_folder() / "privacy")
+    restrict_to_owner(file.parent_path());
   try {
     boost::interprocess::file_lock result{name.c_str()};
     // The kernel releases the lock of a process that dies.
@@ -110,8 +115,12 @@ void privacy_ledger::update(
       text += fmt::format("{} {} {} {} {}\n", account.partition, account.node,
                           event.noise_multiplier, event.sampling_rate,
                           event.steps);
-  if (!text.empty())
-    write_file(file, text);
+  if (text.empty())
+    return;
+  atomic_file out{file};
+  restrict_to_owner(fs::path{file} += atomic_file::temporary_suffix);
+  out.write(std::as_bytes(std::span{text}));
+  out.commit();
 }
 
 std::vector<privacy_event>

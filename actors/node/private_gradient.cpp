@@ -84,7 +84,9 @@ void private_gradient::compute_for(std::span<const int64_t> samples,
                                        .node = node_,
                                        .clip_norm = clip_norm_});
   } catch (const std::exception& e) {
-    if (training.describe_model().has_executors) // they handle a failed pass
+    // Executors handle a failed pass, and a simulation protects nobody.
+    if (training.describe_model().has_executors
+        || training.privacy->is_simulated())
       throw;
     // Crafted weights could make the pass fail only for certain samples, which
     // the end of the run would reveal. The policy tells only the data's owner.

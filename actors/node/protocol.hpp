@@ -270,6 +270,8 @@ struct federated_rounds {
   bool compares_uploads = false;
   /// See `federated_factory::has_on_demand_clients`.
   bool on_demand_clients = false;
+  /// Whether a round may end without the uploads of slow clients.
+  bool has_deadline = false;
 
   int64_t concurrency_of(int64_t clients) const noexcept {
     return concurrency > 0 ? concurrency : clients;

@@ -50,6 +50,11 @@ void tell_data_owner(const std::string& line) {
     std::fputs(wrapped(line + '\n').c_str(), stderr);
 }
 
+std::string placeholder(node_id node, const std::string& kind,
+                        std::string_view where) {
+  return fmt::format("node {}: {}; {}", node, kind, where);
+}
+
 } // namespace
 
 release_policy::release_policy(privacy_mode mode, bool is_simulated)
@@ -133,10 +138,9 @@ evaluation_report release_policy::release(evaluation_report report) const {
   result.stamp = release(report.stamp);
   if (!has_data_) // the step of a server's model
     result.stamp.version = report.stamp.version;
-  keep(&all::final, &all::crashed, &all::time, &all::privacy_events,
-       &all::is_budget_spent);
+  keep(&all::final, &all::crashed, &all::privacy_events, &all::is_budget_spent);
   if (allows(disclosure::participation) || !has_data_)
-    keep(&all::position);
+    keep(&all::position, &all::time);
   if (allows(disclosure::participation))
     keep(&all::edges, &all::batches, &all::compute_time);
   if (allows(disclosure::model))
@@ -189,17 +193,22 @@ release_policy::release(node_id node, event_severity severity,
 
 std::string release_policy::release(node_id node, error_code failure,
                                     const std::string& text) const {
-  return allows(disclosure::text) ? text
-                                  : withhold(node, to_string(failure), text);
+  if (allows(disclosure::text))
+    return text;
+  // A simulation protects nobody, so its user gets the error in full. Its files
+  // still withhold the text, which may quote a sample.
+  if (is_simulated_ && failure != error_code::node_crashed) {
+    tell_data_owner("error: " + text);
+    return placeholder(node, to_string(failure), withheld_by_privacy);
+  }
+  return withhold(node, to_string(failure), text);
 }
 
 std::string release_policy::withhold(node_id node, const std::string& kind,
                                      const std::string& text) const {
   tell_data_owner(fmt::format("{}: {}", kind, text));
-  return fmt::format("node {}: {}; {}", node, kind,
-                     is_guarded_ ? withheld_text
-                                 : "under [privacy], the details are only in "
-                                   "the standard error of its process");
+  return placeholder(node, kind,
+                     is_guarded_ ? withheld_text : withheld_by_privacy);
 }
 
 } // namespace caps

@@ -96,4 +96,9 @@ private:
 /// Replaces the text of an error or warning that leaves a guarded host.
 inline constexpr auto withheld_text = "the details are in the host's own log";
 
+/// Replaces it in a run with [privacy].
+inline constexpr auto withheld_by_privacy
+  = "under [privacy], the details are only in the standard error of its "
+    "process";
+
 } // namespace caps

@@ -70,7 +70,9 @@ std::vector<step_record> step_sequence::take_some(training_session& session,
     const auto& [step, batches, rate] = plan_[first + offered.size()];
     auto request = request_for(*environment_, batches, step);
     request.measures_norm
-      = environment_->events != nullptr || environment_->is_elastic;
+      = (environment_->events != nullptr
+         && environment_->disclosures.allows(disclosure::trace))
+        || environment_->is_elastic;
     offered.push_back({std::move(request), rate});
     samples += batches.size() * batches.front().samples.size();
   }

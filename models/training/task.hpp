@@ -237,6 +237,9 @@ bool buffers_are_finite(const task& model, const at::Tensor& buffers);
 struct task_privacy {
   double noise_multiplier = 0;
   double clip_norm = 0;
+  /// What Opacus has chosen the noise for; 0 if the task has set the noise.
+  double target_epsilon = 0;
+  double delta = 0;
 };
 
 /// A task with the datasets that it accepts.

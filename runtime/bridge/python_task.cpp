@@ -250,6 +250,7 @@ python_executor_config task_executor_config(const scenario& scenario) {
                        .accumulation_steps = scenario.accumulation_steps,
                        .privacy_level = scenario.privacy.level,
                        .noises_uploads = scenario.privacy.noise_at == "clients",
+                       .hides_failures = scenario.clock == "real",
                        .splits_optimizer = splits_optimizer,
                        .is_federated = servers.rounds.has_value(),
                        .saves_frozen = scenario.checkpoint_tensors == "all",
@@ -281,7 +282,8 @@ loaded_task start_python_task(const scenario& scenario) {
   std::shared_ptr<python_executor_pool> pool{model, &model->pool()};
   result.optimizers = python_optimizers(pool);
   if (const auto& own = description.privacy)
-    result.privacy = {own->noise_multiplier, own->clip_norm};
+    result.privacy = {own->noise_multiplier, own->clip_norm,
+                      own->target_epsilon, own->delta};
   // The samples stay in Python, so the datasets hold only their metadata.
   auto& data = result.data;
   data.warnings = description.warnings;

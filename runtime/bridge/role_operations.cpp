@@ -128,7 +128,7 @@ void offer_messages(method_call& call, dynamic_role& owner) {
   call.define<protocol_wire::after>([&](const auto& request) {
     if (withholds_time(owner.node()))
       throw error("a timer would reveal the secret sample of client-level "
-                  "privacy; use the deadline of node.clients.gather");
+                  "privacy; remove it, or set privacy.noise_at = \"clients\"");
     return owner.after(std::chrono::nanoseconds{request.nanoseconds},
                        continuation_of(call, request.then));
   });

@@ -42,6 +42,8 @@ struct settings {
   std::string privacy_level{};
   /// Whether `privacy.noise_at` is "clients".
   bool noises_uploads = false;
+  /// Whether a failed pass of a private run counts as zero, as on a real clock.
+  bool hides_failures = false;
   /// Whether an optimizer may get only a server's or the personal tensors.
   bool splits_optimizer = false;
   /// Whether the nodes are clients, whose optimizers restart in every round.
@@ -140,6 +142,9 @@ struct optimizer_description {
 struct opacus_settings {
   double noise_multiplier = 0;
   double clip_norm = 0;
+  /// See `task_privacy`.
+  double target_epsilon = 0;
+  double delta = 0;
 };
 
 /// The model, data and optimizers that an executor has built. All executors of

@@ -3,6 +3,7 @@ caps_sources(engine GROUP planning
   planning/accountant.cpp
   planning/built_in_components.cpp
   planning/client_data.cpp
+  planning/client_independence.cpp
   planning/communication_setup.cpp
   planning/compression_checks.cpp
   planning/compute_plan.cpp
@@ -52,5 +53,6 @@ caps_sources(engine GROUP execution
   snapshots/distributed_snapshot.cpp
   snapshots/observation_log.cpp
   snapshots/run_archive.cpp
+  snapshots/server_snapshot.cpp
   snapshots/sim_snapshotter.cpp
   snapshots/snapshot_assembler.cpp)

@@ -50,8 +50,9 @@ void check_candidate(const run_options& options, const components& registry) {
   hosts_of(options, job_of(options, /*has_explicit_hosts=*/true));
   auto scenario = load_run(options, registry).scenario;
   if (!release_policy_of(scenario).allows(disclosure::trace))
-    throw input_error("--rendezvous: failover resumes from a snapshot, which "
-                      "privacy.level = \"client\" withholds; use one head");
+    throw input_error(
+      "--rendezvous: failover resumes from recorded events, which "
+      "privacy.level = \"client\" withholds; use one head");
   if (scenario.privacy.is_enabled() && scenario.privacy.ledger.empty())
     throw input_error(
       "--rendezvous: set privacy.ledger, so that epsilon covers "

@@ -11,8 +11,10 @@
 #include "runtime/cluster/control/host_policy.hpp"
 #include "runtime/cluster/control/launch.hpp"
 #include "runtime/cluster/hosts/cluster_head.hpp"
+#include "runtime/engine/planning/client_independence.hpp"
 #include "runtime/engine/planning/node_data.hpp"
 #include "runtime/engine/planning/privacy_ledgers.hpp"
+#include "runtime/engine/snapshots/server_snapshot.hpp"
 #include "runtime/os/directory_lock.hpp"
 #include "runtime/os/interrupt.hpp"
 #include "runtime/os/setup_phase.hpp"
@@ -101,6 +103,8 @@ report_options report_options_from(const execution_options& options) {
 execution::execution(const run_plan& plan, run_settings& settings,
                      std::optional<hosts_file> hosts)
   : plan_(plan), settings_(settings), hosts_(std::move(hosts)) {
+  if (!settings.resumes || plan.scenario.clock == "real")
+    require_independent_clients(plan.scenario);
   if (hosts_) // each host checks its own memory
     settings.processes = hosts_->all().size();
   else
@@ -202,7 +206,11 @@ exit_code run_launched_process(const run_plan& plan,
   for (const auto& warning : load_node_data(plan, nodes))
     print_diagnostic("process {}: warning: {}\n", spec.process, warning);
   auto recording = make_part_recorder(plan, spec);
-  auto end = run_node_process(plan, settings, spec, recording.get());
+  server_snapshot_sink shares;
+  event_sink* events = recording.get();
+  if (!plan.training.disclosures.allows(disclosure::trace))
+    events = &shares;
+  auto end = run_node_process(plan, settings, spec, events);
   // The recording goes to the head, so it may get a placeholder for the error.
   // The full text goes to this host's standard error.
   auto is_public

@@ -7,6 +7,7 @@
 
 #include "actors/membership/membership.hpp"
 #include "messages/base/safe_paths.hpp"
+#include "runtime/engine/planning/client_independence.hpp"
 #include "runtime/engine/planning/key_checks.hpp"
 #include "runtime/engine/planning/metric_probe.hpp"
 #include "runtime/engine/planning/node_data.hpp"
@@ -123,6 +124,7 @@ public:
     try {
       simulate_real_clock();
       plan_ = plan_fork_at_start(plan_.scenario, options_.settings, registry_);
+      require_independent_clients(plan_.scenario);
       check_selected_metrics(plan_);
     } catch (const input_error&) {
       remove_new_traces();
@@ -217,6 +219,7 @@ private:
 
   /// Changes the plan so that the new settings apply after event `after`.
   void change_plan(int64_t after) {
+    require_independent_clients(plan_.scenario, options_.settings);
     auto changes = options_.settings;
     // A new length applies to the whole plan. The other settings become a
     // change that takes effect during the run.

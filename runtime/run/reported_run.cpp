@@ -5,6 +5,7 @@
 #include "runtime/run/reported_run.hpp"
 
 #include "messages/base/files.hpp"
+#include "messages/base/owner_only.hpp"
 #include "messages/base/safe_paths.hpp"
 #include "runtime/cluster/pki/certificate.hpp"
 #include "runtime/engine/planning/client_data.hpp"
@@ -12,6 +13,9 @@
 #include "runtime/engine/planning/intervals.hpp"
 #include "runtime/engine/planning/membership_plan.hpp"
 #include "runtime/engine/planning/metric_probe.hpp"
+#include "runtime/engine/planning/privacy_ledgers.hpp"
+#include "runtime/engine/snapshots/run_archive.hpp"
+#include "runtime/engine/snapshots/server_snapshot.hpp"
 #include "runtime/os/file_descriptors.hpp"
 #include "runtime/os/json_output.hpp"
 #include "runtime/os/memory_meter.hpp"
@@ -132,8 +136,11 @@ std::vector<std::string> released_warnings(const run_plan& plan,
 /// run, and `original` for any run that restores a snapshot, also a fork.
 class output_committer final : public run_observer {
 public:
-  output_committer(output_directory& folder, const report_options& options)
-    : folder_(folder), options_(options) {}
+  /// @param has_ledger whether training spends a privacy budget for good. The
+  ///   earlier summary would then understate epsilon, and must not return.
+  output_committer(output_directory& folder, const report_options& options,
+                   bool has_ledger)
+    : folder_(folder), options_(options), has_ledger_(has_ledger) {}
 
   void watch(const recorder* recording) { recording_ = recording; }
 
@@ -158,7 +165,8 @@ public:
   void end(const run_end& end) {
     if (!options_.caught_up)
       return;
-    if (end.code == exit_code::interrupted && !has_caught_up())
+    if (end.code == exit_code::interrupted && !has_caught_up()
+        && !(has_ledger_ && is_training_))
       throw error(
         fmt::format(
           "interrupted before the resumed run caught up; {} is unchanged",
@@ -179,6 +187,8 @@ private:
     is_training_ = true;
     if (!options_.caught_up)
       folder_.commit();
+    else if (auto earlier = folder_.earlier(); has_ledger_ && !earlier.empty())
+      remove(pinned_directory{earlier} / "summary.json");
     if (options_.on_training)
       options_.on_training();
   }
@@ -190,6 +200,7 @@ private:
 
   output_directory& folder_;
   const report_options& options_;
+  bool has_ledger_;
   const recorder* recording_ = nullptr;
   /// Whether the nodes run, and any restored history has been reported.
   bool is_training_ = false;
@@ -299,7 +310,8 @@ recorder* add_recorder(const run_plan& plan, const run_settings& settings,
     print_diagnostic("error: recording stopped: {}; the run continues\n",
                      reason);
   };
-  if (settings.from != nullptr) {
+  if (settings.from != nullptr
+      && plan.training.disclosures.allows(disclosure::trace)) {
     recorder_settings.original = options.original;
     recorder_settings.after = settings.from->position;
   }
@@ -437,6 +449,8 @@ void add_weight_writers(const run_plan& plan, const report_options& options,
 /// nothing if its recording has no usable run snapshot.
 std::optional<int64_t>
 resumed_step(const run_plan& plan, const std::filesystem::path& recording) try {
+  if (auto saved = read_server_snapshot(recording.parent_path()))
+    return step_in(saved->nodes.at(static_cast<size_t>(plan.scenario.nodes)));
   recording_file file{recording};
   auto position = last_run_snapshot_position(file, last_before_stop(file) + 1);
   if (!position)
@@ -460,6 +474,8 @@ std::string describe_resumption(const run_plan& plan,
     return fmt::format(
       "`{}` continues after {} {}", command,
       plan.training.unit == progress_unit::round ? "round" : "step", *step);
+  if (has_privacy_ledger(plan))
+    command += " --from-start";
   return fmt::format("the recording has no run snapshot, so `{}` would start "
                      "from the beginning",
                      command);
@@ -477,7 +493,10 @@ void explain_run_end(const run_plan& plan, const report_options& options,
     if (!options.quiet && !was_canceled)
       print_diagnostic("note: {}\n", text);
   }
-  if (!end.text.empty() && !was_canceled)
+  // In a simulation with [privacy], the node has printed its error itself.
+  auto is_printed = !has_privacy_ledger(plan) && end.text.starts_with("node ")
+                    && end.text.ends_with(withheld_by_privacy);
+  if (!end.text.empty() && !was_canceled && !is_printed)
     print_diagnostic("error: {}\n", end.text);
 }
 
@@ -592,11 +611,23 @@ exit_code run_and_report(const run_plan& plan, const run_settings& settings,
   // `output_committer` sees the nodes run, so a failed start loses nothing.
   load_client_test_sets(plan);
   output_directory results{out, options.force};
+  auto has_ledger = has_privacy_ledger(plan);
+  if (has_ledger)
+    restrict_to_owner(out);
   // A resumed run writes these files only at its end. It keeps the earlier ones
   // until then, so that the directory has weights whenever the run is killed.
   if (options.caught_up) {
     results.carry(weight_file_names(plan));
-    results.carry({"summary.json"});
+    if (!has_ledger) // its epsilon would be too small
+      results.carry({"summary.json"});
+  }
+  std::optional<server_snapshot_sink> server_snapshots;
+  if (!plan.training.disclosures.allows(disclosure::trace)
+      && plan.scenario.recording != "off") {
+    server_snapshots.emplace(out, settings.from);
+    results.claim({server_snapshot_name});
+    if (settings.from != nullptr)
+      results.carry({server_snapshot_name});
   }
   check_space_for_weights(plan, out);
   auto longer_runs = time_longer_runs(plan, settings, options);
@@ -620,7 +651,7 @@ exit_code run_and_report(const run_plan& plan, const run_settings& settings,
   watch_run(plan, all);
 
   // Add one observer per output. They receive each event in this order.
-  auto& committer = all.add<output_committer>(results, options);
+  auto& committer = all.add<output_committer>(results, options, has_ledger);
   auto recording = add_recorder(plan, settings, options, log, all);
   committer.watch(recording);
   auto& metrics
@@ -674,6 +705,8 @@ exit_code run_and_report(const run_plan& plan, const run_settings& settings,
   // evaluator are part of run snapshots.
   if (recording != nullptr && (recording->wants_events() || settings.parts))
     services.events = recording;
+  if (server_snapshots)
+    services.events = &*server_snapshots;
   auto end = all.assess(execute(services, memory));
 
   // Write the outputs that need the whole run.

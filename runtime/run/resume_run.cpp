@@ -7,6 +7,9 @@
 #include "runtime/cluster/control/launch.hpp"
 #include "runtime/cluster/hosts/cluster_head.hpp"
 #include "runtime/engine/planning/node_data.hpp"
+#include "runtime/engine/planning/privacy_ledgers.hpp"
+#include "runtime/engine/snapshots/run_archive.hpp"
+#include "runtime/engine/snapshots/server_snapshot.hpp"
 #include "runtime/os/directory_lock.hpp"
 #include "runtime/os/json_output.hpp"
 #include "runtime/os/setup_phase.hpp"
@@ -150,6 +153,9 @@ exit_code report_already_finished(const recording_file& file,
 std::string describe_resume_point(recording_file& file,
                                   const run_snapshot* from, int64_t last) {
   auto level = file.meta("level").value_or("?");
+  if (from != nullptr && level == "metrics") // the server is the last node
+    return fmt::format("resuming from the server's snapshot after round {}",
+                       step_in(from->nodes.back()));
   if (from != nullptr)
     return fmt::format("resuming from the run snapshot after event {} of {}",
                        from->position, last);
@@ -238,17 +244,20 @@ exit_code resume_run(const resume_options& options,
   std::optional<run_snapshot> from;
   // A finished simulation repeats at least its last event, which ends the run.
   auto repeats_last = !on_real_clock && end && is_final(end->code);
-  if (!options.from_start)
-    from = run_snapshot_before(file, repeats_last ? last : last + 1);
-  // Starting over would discard the model, but the ledger keeps its spent
-  // budget.
-  if (on_real_clock && plan.scenario.privacy.budget() > 0 && !from
-      && !options.from_start)
-    throw input_error(fmt::format(
-      "{}: has no run snapshot, so resume would replace its model with one "
-      "that gets only the rest of the privacy budget; start a new run with "
-      "model.init_from and privacy.ledger = \"{}\", or pass --from-start",
-      file.path().string(), plan.scenario.privacy.ledger));
+  auto has_server_snapshot
+    = !plan.training.disclosures.allows(disclosure::trace);
+  if (!options.from_start) {
+    from = has_server_snapshot
+             ? read_server_snapshot(reports.out)
+             : run_snapshot_before(file, repeats_last ? last : last + 1);
+    if (from)
+      check_nodes(*from, plan.nodes.size());
+    check_private_resume(plan,
+                         {.has_snapshot = from.has_value(),
+                          .extends = !length_settings.empty(),
+                          .has_remote_hosts = settings.has_remote_hosts},
+                         file.path());
+  }
   if (from) {
     reports.original = &file;
     settings.from = &*from;
@@ -279,10 +288,12 @@ exit_code resume_run(const resume_options& options,
                                file.path().string(), resume_point);
   // The run has caught up once it has recorded the last kept event again. A
   // recording without events offers no such test, so then only a finished run
-  // replaces the earlier results.
+  // replaces the earlier results, unless it continues from a server's snapshot.
   auto has_events = file.meta("level") != "metrics";
   std::optional<resimulation> replay;
   reports.caught_up = [&](int64_t recorded) {
+    if (has_server_snapshot)
+      return from.has_value();
     // The head of several processes records only the copied events.
     if (settings.processes > 1)
       return has_events && recorded >= (from ? from->position : 0);

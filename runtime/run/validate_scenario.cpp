@@ -9,6 +9,7 @@
 #include "models/tensor/target_model.hpp"
 #include "runtime/bridge/gpu_reports.hpp"
 #include "runtime/cluster/hosts/cluster_head.hpp"
+#include "runtime/engine/planning/client_independence.hpp"
 #include "runtime/engine/planning/communication_setup.hpp"
 #include "runtime/engine/planning/data_loading.hpp"
 #include "runtime/engine/planning/key_checks.hpp"
@@ -641,6 +642,7 @@ exit_code validate_scenario(const run_options& options,
     print_program(plan, options);
     return exit_code::success;
   }
+  require_independent_clients(plan.scenario);
   check_selected_metrics(plan);
   auto classes = count_classes(plan, plan.findings);
   setup.end();

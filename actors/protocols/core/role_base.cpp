@@ -949,6 +949,9 @@ wait_id role_base::exchange(const std::vector<node_id>& group,
 }
 
 wait_id role_base::after(duration delay, continuation then) {
+  if (delay.count() > 0 && awaits_all_clients(node_.privacy()))
+    throw error("a timer would reveal the secret sample of client-level "
+                "privacy; remove it, or set privacy.noise_at = \"clients\"");
   return start_wait({.options = {.deadline = delay}}, std::move(then));
 }
 
@@ -993,6 +996,10 @@ void role_base::visit_state(state_visitor& visitor) {
   visitor.enter("state");
   state_.visit(visitor);
   visitor.leave();
+  // The channel has the secret sample and the uploads. After a restore,
+  // `client_group` repeats the pending round instead.
+  if (saves_only_released(node_.privacy()))
+    return node_.visit_serialized(visitor, "logged", logged_);
   visit_nested(visitor, "channel", channel_);
   visit_unless_zero(visitor, "ignored_losses", ignored_losses_);
   // Most clients of a large federated run never compute.

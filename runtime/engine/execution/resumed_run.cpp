@@ -23,17 +23,6 @@ namespace caps {
 
 namespace {
 
-/// Returns the step count in a serialized node state; 0 for an absent node.
-int64_t step_in(const std::string& state) {
-  int64_t result = 0;
-  if (state == absent_node_state)
-    return result;
-  constexpr auto origin = "the snapshot of a node";
-  state_reader reader{from_safetensors(state, origin), origin};
-  visit_value(reader, "step", result);
-  return result;
-}
-
 /// Returns the message that a node receives for `pending`.
 caf::message message_for(due_delivery pending) {
   if (pending.is_mark())
@@ -76,6 +65,7 @@ private:
 resumed_run::resumed_run(const run_snapshot& state, const run_plan& plan,
                          caf::actor_system& system)
   : state_(state), system_(system),
+    restarts_nodes_(!plan.training.disclosures.allows(disclosure::trace)),
     coordinator_(std::make_shared<coordinator_state>()),
     evaluator_(std::make_shared<evaluator_state>()) {
   check_nodes(state, plan.nodes.size());
@@ -161,6 +151,13 @@ void resumed_run::restore_nodes(
   };
   for (const auto& local : nodes)
     caf::anon_send(local.handle, node_visit{restore_node});
+  // A paused node handles this signal first when the run continues.
+  for (const auto& local : nodes)
+    if (const auto& saved = state_.nodes[static_cast<size_t>(local.id)];
+        restarts_nodes_ && saved != absent_node_state)
+      caf::anon_send(local.handle,
+                     start_training{.elapsed = (now_ - virtual_start).count(),
+                                    .step = step_in(saved)});
   if (virtual_scheduler::of(system_) == nullptr) {
     for (auto& pending : std::exchange(due_, {})) {
       auto to

@@ -74,6 +74,8 @@ private:
 
   const run_snapshot& state_;
   caf::actor_system& system_;
+  /// Whether the snapshot has only released state; see server_snapshot.hpp.
+  bool restarts_nodes_;
   /// Virtual clock only: holds the simulated network until that is restored.
   std::optional<state_reader> unread_;
   std::chrono::nanoseconds now_{0};

@@ -7,6 +7,7 @@
 
 #include "runtime/engine/planning/privacy_ledgers.hpp"
 
+#include "actors/node/privacy_budget.hpp"
 #include "messages/base/checksums.hpp"
 #include "messages/base/files.hpp"
 #include "runtime/engine/planning/privacy_plan.hpp"
@@ -117,7 +118,7 @@ privacy_scope run_privacy_scope(const scenario& scenario,
 void open_privacy_ledgers(const run_plan& plan, std::span<const node_id> nodes,
                           bool continues) {
   const auto& privacy = plan.training.privacy;
-  if (privacy == nullptr || privacy->is_simulated())
+  if (!has_privacy_ledger(plan))
     return;
   std::vector<node_id> noising;
   std::ranges::copy_if(nodes, std::back_inserter(noising),
@@ -146,6 +147,35 @@ void open_privacy_ledgers(const run_plan& plan, std::span<const node_id> nodes,
         add_steps(ledger.accounts[host->account_of(id)],
                   privacy->event_of(id, 0));
     });
+}
+
+bool has_privacy_ledger(const run_plan& plan) {
+  return plan.training.privacy != nullptr
+         && !plan.training.privacy->is_simulated();
+}
+
+void check_private_resume(const run_plan& plan, const private_resume& how,
+                          const std::filesystem::path& recording) {
+  if (!has_privacy_ledger(plan))
+    return;
+  auto has_steps = how.has_remote_hosts;
+  auto is_spent = false;
+  for (const auto& node : plan.nodes) {
+    if (!plan.training.privacy->adds_noise(node.id))
+      continue;
+    privacy_budget budget{plan.training.privacy, /*seed=*/0, node.id};
+    has_steps
+      = has_steps
+        || std::ranges::max(budget.events(), {}, &privacy_event::steps).steps
+             > 0;
+    is_spent = is_spent || (how.extends && budget.is_spent());
+  }
+  if (how.has_snapshot ? is_spent : has_steps)
+    throw input_error(fmt::format(
+      "{}: has no run snapshot of its latest model, so resume would train that "
+      "again with the rest of the privacy budget; start a new run with "
+      "model.init_from and privacy.ledger = \"{}\", or pass --from-start",
+      recording.string(), plan.scenario.privacy.ledger));
 }
 
 } // namespace caps

@@ -29,4 +29,22 @@ privacy_scope run_privacy_scope(const scenario& scenario,
 void open_privacy_ledgers(const run_plan& plan, std::span<const node_id> nodes,
                           bool continues);
 
+/// Whether the run counts its steps in a ledger, and so protects real data.
+bool has_privacy_ledger(const run_plan& plan);
+
+/// How `resume` would continue a run.
+struct private_resume {
+  bool has_snapshot = false;
+  /// Whether the run gets more steps than it had.
+  bool extends = false;
+  /// Whether the ledgers may be on other machines.
+  bool has_remote_hosts = false;
+};
+
+/// A ledger refunds nothing when `resume` goes back to an earlier model.
+/// @throws input_error if the run would spend its steps again from the start,
+///   or has no budget left to regain its final model
+void check_private_resume(const run_plan& plan, const private_resume& how,
+                          const std::filesystem::path& recording);
+
 } // namespace caps

@@ -8,6 +8,7 @@
 
 #include "models/data/published_data.hpp"
 #include "models/training/gaussian_mechanism.hpp"
+#include "runtime/engine/planning/client_independence.hpp"
 #include "runtime/engine/planning/data_loading.hpp"
 #include "runtime/engine/planning/key_checks.hpp"
 #include "runtime/engine/planning/node_data.hpp"
@@ -259,18 +260,35 @@ void resolve_privacy(scenario& scenario, const source_map& locations) {
 void adopt_task_privacy(loaded_scenario& loaded,
                         const task_privacy& requested) {
   auto& options = loaded.scenario.privacy;
+  // Opacus has chosen its noise for the batches of the task's own loader. The
+  // nodes sample at other rates, so a target needs other noise. If the number
+  // of steps is open, the target limits them instead.
+  auto has_target = requested.target_epsilon > 0;
   if (!options.is_enabled()) {
     options.level = "sample";
-    options.noise_multiplier = requested.noise_multiplier;
     options.clip_norm = requested.clip_norm;
-  } else if (options.level != "sample"
-             || options.noise_multiplier != requested.noise_multiplier
-             || options.clip_norm != requested.clip_norm) {
-    loaded.locations.warn(fmt::format(
-      "[privacy] replaces the noise multiplier {} and the clipping norm {} "
-      "that the task gave to Opacus",
-      requested.noise_multiplier, requested.clip_norm));
+    if (has_target)
+      options.delta = requested.delta;
+    if (has_target && loaded.scenario.duration.count() == 0) {
+      options.target_epsilon = requested.target_epsilon;
+    } else {
+      options.noise_multiplier = requested.noise_multiplier;
+      options.max_epsilon = requested.target_epsilon;
+    }
+    return;
   }
+  auto has_same_noise
+    = has_target ? options.budget() == requested.target_epsilon
+                     && options.delta == requested.delta
+                 : options.noise_multiplier == requested.noise_multiplier;
+  if (options.level != "sample" || !has_same_noise
+      || options.clip_norm != requested.clip_norm)
+    loaded.locations.warn(fmt::format(
+      "[privacy] replaces the {} {} and the clipping norm {} that the task "
+      "gave to Opacus",
+      has_target ? "target epsilon" : "noise multiplier",
+      has_target ? requested.target_epsilon : requested.noise_multiplier,
+      requested.clip_norm));
 }
 
 std::shared_ptr<const privacy_config>
@@ -282,6 +300,8 @@ plan_privacy(const scenario& scenario, const data_plan& samples,
     return nullptr;
   privacy_config result{.mode = mode_of(options),
                         .clip_norm = options.clip_norm};
+  result.awaits_all_clients
+    = result.mode == privacy_mode::server && !find_client_coupling(scenario);
   if (options.level == "client") {
     auto sampled = scenario.protocol.factory()->servers().rounds->uploads_of(
       scenario.nodes);

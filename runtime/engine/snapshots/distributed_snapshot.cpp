@@ -33,12 +33,14 @@ bool is_lost(const in_flight& item) {
   return item.msg.content.empty() || item.msg.content.cvals()->unique();
 }
 
-/// Whether any link may deliver a message twice.
+/// Whether any link may deliver a traced message twice.
 bool duplicates(const run_plan& plan) {
-  return std::ranges::any_of(plan.nodes, [](const node_config& config) {
-    return std::ranges::any_of(
-      config.links, [](const auto& link) { return link.second.duplicate > 0; });
-  });
+  return plan.training.disclosures.allows(disclosure::trace)
+         && std::ranges::any_of(plan.nodes, [](const node_config& config) {
+              return std::ranges::any_of(config.links, [](const auto& link) {
+                return link.second.duplicate > 0;
+              });
+            });
 }
 
 bool has_required_interval(const event_sink& recorder) {
@@ -336,7 +338,7 @@ void distributed_snapshot::save_head_actor(const char* name, Head& actor_state,
     state_->heads.push_back(own.contents());
     state_->has_evaluator |= is_evaluator;
     observed_.push_back(std::move(observed));
-    if (local_node_count_ == 0)
+    if (state_->position == 0) // no event has told the time
       state_->time = std::max(state_->time, elapsed);
   } catch (const std::exception&) {
     abandon_snapshots();

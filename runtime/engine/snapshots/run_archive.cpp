@@ -193,6 +193,16 @@ void restore(node& restored, const run_snapshot& state) {
   restored.mark_config_applied();
 }
 
+int64_t step_in(const std::string& state) {
+  int64_t result = 0;
+  if (state == absent_node_state)
+    return result;
+  constexpr auto origin = "the snapshot of a node";
+  state_reader reader{from_safetensors(state, origin), origin};
+  visit_value(reader, "step", result);
+  return result;
+}
+
 void check_nodes(const run_snapshot& state, size_t nodes) {
   if (state.nodes.size() != nodes)
     throw input_error(name_of(state, fmt::format("has {} nodes, expected {}",

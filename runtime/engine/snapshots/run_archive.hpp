@@ -105,6 +105,9 @@ void replay_observations(const run_snapshot& state, caf::actor_system& system,
 /// @throws input_error if the snapshot does not match the node
 void restore(node& restored, const run_snapshot& state);
 
+/// Returns the step count in a serialized node state; 0 for an absent node.
+int64_t step_in(const std::string& state);
+
 /// Throws `input_error` unless the snapshot has `nodes` nodes.
 void check_nodes(const run_snapshot& state, size_t nodes);
 

@@ -11,6 +11,7 @@
 #include "actors/protocols/groups/clients/round_fields.hpp"
 #include "actors/protocols/groups/servers/parameter_server_options.hpp"
 #include "messages/base/options.hpp"
+#include "models/io/state_archive.hpp"
 #include "models/rules/distance.hpp"
 
 #include <ATen/ops/empty.h>
@@ -71,15 +72,8 @@ client_group::client_group(role_base& owner, const federated_options& options)
   owner.attach(*this);
   owner.on("clients.take",
            [this](const event& replies) { take_replies(replies); });
-  owner.declared_state().add_visited("gathers", [this](state_visitor& visitor) {
-    visit_map(visitor, "pending", pending_, [&](pending_gather& gather) {
-      visit_value(visitor, "wait", gather.wait);
-      visit_nested(visitor, "then", gather.then);
-      visit_value(visitor, "is_pause", gather.is_pause);
-      if (online_)
-        node_.visit_serialized(visitor, "offline", gather.offline);
-    });
-  });
+  owner.declared_state().add_visited(
+    "gathers", [this](state_visitor& visitor) { visit_gathers(visitor); });
   owner.declared_state().add_visited(
     "clients", [this](state_visitor& visitor) { visit_retained(visitor); },
     {.retained = true});
@@ -280,18 +274,31 @@ void client_group::gather(std::vector<node_id> clients, std::string handler,
   }
   auto number = pending_.empty() ? 0 : pending_.rbegin()->first + 1;
   auto& pending = pending_[number] = {.then = owner_.bind(std::move(then))};
-  auto take = take_replies_of(number);
+  if (saves_only_released(node_.privacy())) {
+    pending.handler = handler;
+    pending.values = values;
+    pending.deadline = options.deadline.value_or(role_base::duration{0});
+  }
   auto is_offline = [this](node_id client) { return !is_online(client); };
   std::ranges::copy_if(clients, std::back_inserter(pending.offline),
                        is_offline);
   std::erase_if(clients, is_offline);
   if (clients.empty()) {
     pending.is_pause = is_pause;
-    pending.wait = owner_.after(pause, std::move(take));
+    pending.wait = owner_.after(pause, take_replies_of(number));
     return;
   }
   if (sends_model && !values.contains("weights"))
     values.set({"weights", owner_.weights()});
+  send_requests(number, clients, std::move(handler), std::move(values),
+                options);
+}
+
+/// Calls the clients of the pending gather `number`.
+void client_group::send_requests(int64_t number,
+                                 const std::vector<node_id>& clients,
+                                 std::string handler, named_values values,
+                                 const wait_options& options) {
   add_buffers(node_, values);
   // A site has no outer optimizer.
   if (!options_.compression.none() && tier_of(node_) == tier::server)
@@ -310,9 +317,9 @@ void client_group::gather(std::vector<node_id> clients, std::string handler,
         group.back().values.set(
           {"@offline_at", at::scalar_tensor(time.count(), at::kLong)});
   }
-  pending.wait
+  pending_.at(number).wait
     = owner_.gather_each(std::move(group), std::move(handler),
-                         std::move(values), std::move(take), options,
+                         std::move(values), take_replies_of(number), options,
                          {.version = static_cast<uint64_t>(node_.round()),
                           .permit = privacy_permit{}});
 }
@@ -322,6 +329,10 @@ continuation client_group::take_replies_of(int64_t number) {
 }
 
 void client_group::cancel() {
+  if (awaits_all_clients(node_.privacy()) && !pending_.empty())
+    throw error(
+      "with noise at the server, a round must wait for all sampled clients; do "
+      "not cancel it, or set privacy.noise_at = \"clients\"");
   for (const auto& [number, pending] : std::exchange(pending_, {}))
     owner_.cancel(pending.wait);
 }
@@ -383,8 +394,33 @@ client_group::sample_privately(const std::vector<node_id>& clients,
                 "sample to gather");
   if (options.quorum > 0 || options.required)
     throw error("under client-level privacy, a round must not depend on who "
-                "answers; replace 'quorum' or 'required' with a deadline");
+                "answers; remove 'quorum' and 'required'");
+  if (options.deadline && awaits_all_clients(node_.privacy()))
+    throw error(
+      "with noise at the server, a deadline would let one client make the "
+      "others late; remove it, or set privacy.noise_at = \"clients\"");
   return privacy_->sample(available(), node_.round());
+}
+
+/// Begins the round that a snapshot has interrupted again, with a new sample.
+/// The server has released nothing of the old one.
+void client_group::repeat_gathers() {
+  for (auto& [number, pending] : pending_) {
+    auto clients = pending.is_pause
+                     ? std::vector<node_id>{}
+                     : privacy_->sample(available(), node_.round());
+    if (clients.empty()) {
+      pending.wait = owner_.after({}, take_replies_of(number));
+      continue;
+    }
+    auto values = pending.values;
+    if (!values.contains("weights"))
+      values.set({"weights", owner_.weights()});
+    wait_options options;
+    if (pending.deadline.count() > 0)
+      options.deadline = pending.deadline;
+    send_requests(number, clients, pending.handler, std::move(values), options);
+  }
 }
 
 event client_group::aggregate_privately(const event& replies) {
@@ -503,6 +539,8 @@ at::Tensor client_group::combine(const aggregation_rule& rule,
 // -- failures -----------------------------------------------------------------
 
 void client_group::start() {
+  if (std::exchange(is_restored_, false))
+    return repeat_gathers();
   if (!std::exchange(has_started_, true) && owner_.is_late_joiner()
       && is_server())
     owner_.fail(error_code::node_lost,
@@ -536,7 +574,15 @@ bool client_group::lose(node_id client, const std::string& reason,
       });
   auto last = fmt::format("{} has lost its last {}, node {}, in round {}: {}",
                           who, whom, client, node_.round() + 1, reason);
-  if (node_.communication().missed_max == 0) {
+  // In which round a client is lost depends on the speed of all others.
+  if (awaits_all_clients(node_.privacy())) {
+    owner_.fail(
+      error_code::node_lost,
+      fmt::format("{} has lost client {}: {}; with noise at the server, no "
+                  "round may go without it; continue with `caps_runtime "
+                  "resume`, or set privacy.noise_at = \"clients\"",
+                  who, client, reason));
+  } else if (node_.communication().missed_max == 0) {
     owner_.fail(error_code::deadline_passed,
                 fmt::format("{} timed out waiting for {} {}: {}, and "
                             "communication.max_missed is 0",
@@ -571,20 +617,44 @@ bool client_group::regain(node_id client) {
   return true;
 }
 
+void client_group::visit_gathers(state_visitor& visitor) {
+  auto repeats = saves_only_released(node_.privacy());
+  visit_map(visitor, "pending", pending_, [&](pending_gather& gather) {
+    visit_value(visitor, "wait", gather.wait);
+    visit_nested(visitor, "then", gather.then);
+    visit_value(visitor, "is_pause", gather.is_pause);
+    if (online_)
+      node_.visit_serialized(visitor, "offline", gather.offline);
+    if (!repeats)
+      return;
+    visitor.bytes("handler", gather.handler);
+    visit_nested(visitor, "values", gather.values);
+    visit_value(visitor, "deadline", gather.deadline);
+  });
+  if (repeats && is_state_reader(visitor))
+    is_restored_ = true;
+  else if (repeats && owner_.peers().copy_waits().size() != pending_.size())
+    throw error("client-level privacy cannot save the timer that is pending");
+}
+
 /// Visits the state that a node keeps if it is evicted from the membership
 /// without having crashed. It includes the server's model, of which the clients
 /// keep no copy.
 void client_group::visit_retained(state_visitor& visitor) {
   visit_value(visitor, "has_started", has_started_);
-  visit_value(visitor, "accepted", accepted_);
+  if (!saves_only_released(node_.privacy())) // it shows who was sampled
+    visit_value(visitor, "accepted", accepted_);
   visit_nested(visitor, "centers", centers_);
   if (online_) {
     visit_value(visitor, "unseen_change", unseen_change_);
     visit_value(visitor, "answered_at", answered_at_);
     visit_value(visitor, "dropouts", dropouts_);
   }
-  if (privacy_) {
+  if (privacy_)
     visit_nested(visitor, "privacy", *privacy_);
+  if (privacy_
+      && (!saves_only_released(node_.privacy())
+          || node_.privacy()->config().mode == privacy_mode::clients)) {
     visit_value(visitor, "uploads", uploads_);
     visit_value(visitor, "late_clients", late_clients_);
   }

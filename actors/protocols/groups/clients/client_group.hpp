@@ -51,7 +51,9 @@ int64_t count_late(const event& replies, const channel& peers);
 /// continuation gets one message, from the server itself, whose field "delta",
 /// [P], is the noised mean. Any call that could reveal more throws `error`: a
 /// different number or list of clients, a quorum, a second `gather` in a round,
-/// or any other message.
+/// or any other message. If the server adds the noise, so do a deadline and
+/// `cancel`, and a lost client fails the run. One client could otherwise decide
+/// whether others count, by delaying them.
 class client_group : public role_part {
 public:
   /// The arguments must outlive this object.
@@ -135,6 +137,7 @@ public:
   }
 
   void start() override;
+  bool replaces_start() const override { return is_restored_; }
   void enter_view(const edge_changes& changes) override;
   bool lose(node_id client, const std::string& reason,
             error_code code) override;
@@ -158,6 +161,10 @@ private:
     bool is_pause = false;
     /// The clients that were not called, because they were offline.
     std::vector<node_id> offline{};
+    /// If a snapshot may not hold the messages: what to send again after it.
+    std::string handler{};
+    named_values values{};
+    role_base::duration deadline{0};
   };
 
   static continuation take_replies_of(int64_t number);
@@ -168,6 +175,11 @@ private:
   const online_clients& online_now() const;
   role_base::duration pause_length() const;
   void require_reachable_end();
+  void send_requests(int64_t number, const std::vector<node_id>& clients,
+                     std::string handler, named_values values,
+                     const wait_options& options);
+  void repeat_gathers();
+  void visit_gathers(state_visitor& visitor);
   std::vector<node_id> sample_privately(const std::vector<node_id>& clients,
                                         const wait_options& options) const;
   event aggregate_privately(const event& replies);
@@ -205,6 +217,8 @@ private:
   /// The last results of `mean`, from which centered clipping starts.
   named_values centers_;
   bool has_started_ = false;
+  /// Whether `pending_` comes from a snapshot without messages.
+  bool is_restored_ = false;
   /// Caches `weight` by node id until the next view.
   mutable std::vector<double> weights_;
 };

@@ -37,7 +37,8 @@ server_requirements federated_factory::servers() const {
             .personal_models = own.personal_models,
             .asynchronous = own.asynchronous,
             .compares_uploads = !common_.aggregation.is_mean(),
-            .on_demand_clients = has_on_demand_clients()}};
+            .on_demand_clients = has_on_demand_clients(),
+            .has_deadline = common_.deadline.count() > 0}};
 }
 
 std::optional<double> federated_factory::outer_optimizer_vectors() const {

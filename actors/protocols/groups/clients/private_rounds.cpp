@@ -9,12 +9,14 @@
 
 #include "actors/protocols/core/state_table.hpp"
 #include "actors/protocols/groups/clients/round_fields.hpp"
+#include "models/io/state_archive.hpp"
 #include "models/tensor/state_values.hpp"
 
 #include <ATen/ops/zeros_like.h>
 
 #include <algorithm>
 #include <cmath>
+#include <utility>
 
 namespace caps {
 
@@ -131,6 +133,8 @@ void private_uploader::begin_round(const named_values& broadcast,
     throw error("the server sent a clipping norm that is out of range");
   steps_ = steps;
   gradients_ = 0;
+  // Pay before the data is touched, so that a round counts however it ends.
+  unused_steps_ += std::exchange(paid_steps_, budget_.spend() ? 1 : 0);
 }
 
 void private_uploader::count_gradient() {
@@ -150,14 +154,16 @@ named_values private_uploader::privatize(const named_values& upload,
   const auto& adaptive = budget_.config().adaptive;
   named_values result{{"delta", at::zeros_like(delta)}};
   double noised_vote = 0;
-  if (auto random = budget_.spend()) {
+  // An unpaid round has no budget left, unless a snapshot has restored it.
+  if (std::exchange(paid_steps_, 0) > 0 || budget_.spend()) {
+    auto random = budget_.noise_of_last_step(unused_steps_);
     clipped_sum sum{delta, clip_norm_};
     auto is_unclipped = sum.add(delta);
     if (adaptive.quantile > 0)
-      noised_vote = random->add_noise(vote(is_unclipped), adaptive.count_noise);
+      noised_vote = random.add_noise(vote(is_unclipped), adaptive.count_noise);
     result.set(
       {"delta", std::move(sum).release(update_noise_multiplier(budget_),
-                                       /*denominator=*/1, *random)});
+                                       /*denominator=*/1, random)});
   }
   if (adaptive.quantile > 0)
     result.set({vote_field, noised_vote});
@@ -168,6 +174,8 @@ void private_uploader::visit_state(state_visitor& visitor) {
   visit_value(visitor, "clip_norm", clip_norm_);
   visit_value(visitor, "steps", steps_);
   visit_value(visitor, "gradients", gradients_);
+  visit_unless_zero(visitor, "paid_steps", paid_steps_);
+  visit_unless_zero(visitor, "unused_steps", unused_steps_);
 }
 
 } // namespace caps

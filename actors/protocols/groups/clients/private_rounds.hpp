@@ -56,6 +56,7 @@ public:
   /// @param budget must outlive this object
   explicit private_uploader(privacy_budget& budget) : budget_(budget) {}
 
+  /// Spends the round's privacy step.
   /// @throws error if the broadcast has no valid clipping norm
   void begin_round(const named_values& broadcast, int64_t steps);
 
@@ -81,6 +82,10 @@ private:
   /// The steps of the current round, 0 outside of one, and those taken.
   int64_t steps_ = 0;
   int64_t gradients_ = 0;
+  /// Privacy steps without an upload: of the last round (0 or 1), and of
+  /// earlier ones.
+  int64_t paid_steps_ = 0;
+  int64_t unused_steps_ = 0;
 };
 
 } // namespace caps

@@ -152,7 +152,7 @@ class Executor(RequestHandler):
         self._task, self._model = task, self._objective.model
         self._whole_set = WholeSetMetrics(self._objective)
         device = self._objective.device
-        self._passes = PrivatePasses(device)
+        self._passes = PrivatePasses(device, self._settings.hides_failures)
         use_deterministic_kernels(device)
         if settings.autocast == "float16":
             loss_scaling.allow_repeated_backward()

@@ -4,7 +4,9 @@ from __future__ import annotations
 
 import contextlib
 import functools
+import inspect
 import random
+import sys
 from collections.abc import Callable, Iterator, Sequence
 from typing import Any
 from unittest import mock
@@ -43,13 +45,17 @@ def is_prepared_by_opacus(model: torch.nn.Module) -> bool:
 def unwrap_opacus(make_task: Callable[[], Task]) -> tuple[Task, dict[str, float] | None]:
     """Builds a task that calls ``make_private``, and returns it with the plain model.
 
-    Also returns the noise multiplier and clipping norm, if it has created one DPOptimizer.
+    Also returns the noise multiplier and clipping norm, if it has created one DPOptimizer, and the
+    target for which Opacus has chosen that noise.
     """
     from opacus.optimizers import DPOptimizer
 
     # The task does not return its DPOptimizer, so observe the constructor to get the settings.
     initialize = DPOptimizer.__init__
-    with mock.patch.object(DPOptimizer, "__init__", autospec=True, side_effect=initialize) as spy:
+    with (
+        mock.patch.object(DPOptimizer, "__init__", autospec=True, side_effect=initialize) as spy,
+        _watching_targets() as targets,
+    ):
         task = make_task()
     # Remove the hooks and marks of Opacus, since `PerSampleClipper` does the clipping.
     while unwrap := getattr(task.model, "to_standard_module", None):
@@ -65,9 +71,37 @@ def unwrap_opacus(make_task: Callable[[], Task]) -> tuple[Task, dict[str, float]
     if len(optimizers) != 1 or type(only := optimizers.popitem()[1]) is not DPOptimizer:
         return task, None
     settings = {"noise_multiplier": only.noise_multiplier, "clip_norm": only.max_grad_norm}
+    settings |= targets.get(only.noise_multiplier, {})
     # These are the ranges of the keys in [privacy].
     is_valid = 0 < only.noise_multiplier <= 1e6 and 1e-30 <= only.max_grad_norm <= 1e30
+    is_valid &= settings.get("target_epsilon", 0) <= 1e3 and 1e-12 <= settings.get("delta", 0.5) < 1
     return task, {name: float(value) for name, value in settings.items()} if is_valid else None
+
+
+@contextlib.contextmanager
+def _watching_targets() -> Iterator[dict[float, dict[str, float]]]:
+    """Yields the epsilon and delta for which Opacus computes each noise multiplier.
+
+    A task may call that function under a name of its own, which no patch would reach.
+    """
+    from opacus.accountants.utils import get_noise_multiplier
+
+    targets = {}
+
+    def note(code: object, offset: int, noise: float) -> None:
+        given = sys._getframe(1).f_locals
+        targets[noise] = {"target_epsilon": given["target_epsilon"], "delta": given["target_delta"]}
+
+    monitoring, function = sys.monitoring, inspect.unwrap(get_noise_multiplier).__code__
+    tool = next(tool for tool in reversed(range(6)) if monitoring.get_tool(tool) is None)
+    monitoring.use_tool_id(tool, "caps_runtime")
+    monitoring.register_callback(tool, monitoring.events.PY_RETURN, note)
+    monitoring.set_local_events(tool, function, monitoring.events.PY_RETURN)
+    try:
+        yield targets
+    finally:
+        monitoring.set_local_events(tool, function, 0)
+        monitoring.free_tool_id(tool)
 
 
 class PerSampleClipper:

@@ -1,6 +1,7 @@
 """Keeps a task's exception from ending a run with differential privacy, which would leak data.
 
 This applies if the node itself adds the noise: in DP-SGD, or as a client that noises its upload.
+It applies only on the real clock. A simulation protects nobody, so there an exception ends the run.
 
 Crafted weights can make a pass fail for exactly the samples with some property: ``BCELoss``, for
 example, raises an error for NaN. The end of the run would then reveal, without any noise, that such
@@ -38,7 +39,7 @@ def _report_failure(unit: str, error: BaseException) -> None:
         _reported.add(type(error))
         print(
             f"warning: [privacy] counts each {unit} as zero for which the task raises {error!r}; "
-            "for a traceback, simulate the run without [privacy]",
+            "for a traceback, simulate the run with --clock virtual",
             file=sys.stderr,
         )
 
@@ -50,12 +51,14 @@ class PrivatePasses:
         skipped: The ids of the current job's passes that have made an earlier executor unusable.
     """
 
-    def __init__(self, device: torch.device) -> None:
-        self._device = device
+    def __init__(self, device: torch.device, hides_failures: bool) -> None:
+        self._device, self._hides_failures = device, hides_failures
         self.skipped: Collection[int] = ()
 
     def attempt[Result](self, unit: str, pass_id: int, work: Callable[[], Result]) -> Result | None:
         """Returns None if `work` fails. `pass_id` must be unique within the job."""
+        if not self._hides_failures:
+            return work()
         if pass_id in self.skipped:
             return None
         try:

@@ -33,6 +33,8 @@ class Settings:
     privacy_level: str = "none"
     #: Whether clients add the noise of differential privacy themselves.
     noises_uploads: bool = False
+    #: Whether a failed pass of a private run counts as zero, as on the real clock.
+    hides_failures: bool = False
     #: Whether an optimizer may get only some of the tensors, as on one of several servers.
     splits_optimizer: bool = False
     is_federated: bool = False
@@ -126,6 +128,9 @@ class OptimizerDescription:
 class OpacusSettings:
     noise_multiplier: float
     clip_norm: float
+    #: What Opacus has chosen the noise for; 0 if the task has set the noise.
+    target_epsilon: float = 0.0
+    delta: float = 0.0
 
 
 @dataclass
