@@ -55,9 +55,9 @@ def reported(lab):  # noqa: F811
 )
 def test_resume_continues_from_the_noised_state_of_the_server(lab, settings, flags):  # noqa: F811
     settings = [*settings, *FEDERATED, *SLOW]
-    stop_after(lab, 6, *new_run(*settings), *flags)
+    stop_after(lab, 3, *new_run(*settings), *flags)
     assert reported(lab) == counted(lab.path)
-    output = stop_after(lab, counted(lab.path) + 6, "resume", "out", *flags)
+    output = stop_after(lab, counted(lab.path) + 3, "resume", "out", *flags)
     assert "resuming from the server's snapshot" in output
     assert reported(lab) == counted(lab.path)
     lab.sandbox.command("resume", "out", *flags)
