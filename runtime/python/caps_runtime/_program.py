@@ -27,6 +27,7 @@ from ._callbacks import CallbackServer
 from ._console import unwrapped
 from ._errors import RunError, printable
 from ._executor import linux
+from ._termination import exiting_at_termination
 
 _BUFFER_SIZE = 1 << 16
 _POLL_SECONDS = 0.05
@@ -144,10 +145,12 @@ def relay_warnings(lines: Iterable[bytes]) -> None:
             continues = text.endswith(" ")
 
 
+@exiting_at_termination()
 def call(arguments: Sequence[str], callbacks: CallbackServer | None = None) -> Outcome:
     """Run the executable to its end, relaying its output and forwarding Ctrl-C.
 
-    An exception in a callback interrupts the executable, and is raised once that has exited.
+    An exception, as from a callback or from SIGTERM, interrupts the executable. It is raised once
+    that has saved its results and exited.
     """
     interactive = sys.stdout.isatty() or "ipykernel" in sys.modules
     inherited = [callbacks.program_end.fileno()] if callbacks else []
@@ -159,7 +162,7 @@ def call(arguments: Sequence[str], callbacks: CallbackServer | None = None) -> O
                 process, {relay.read_end: relay.forward for relay in (out, err)}, callbacks
             )
         finally:
-            process.kill()  # still running only if relaying failed
+            process.kill()  # still running only if supervising failed
             process.wait()
     return Outcome(process.returncode, error_message(process.returncode, err.tail), interrupted)
 
@@ -185,37 +188,29 @@ def _clone() -> Path:
 def _supervise(
     process: subprocess.Popen[bytes], relays: _Readers, callbacks: CallbackServer | None
 ) -> bool:
-    """Relay output until the process exits; return whether Ctrl-C was pressed."""
-    if callbacks is None:
-        return _relay_until_exit(process, relays)
-    try:
-        _read_until_exit(process, {**relays, callbacks.connection.fileno(): callbacks.serve})
-        return False
-    except BaseException as error:
-        # A callback raised, or the user pressed Ctrl-C. Let the runtime save its results, and
-        # disconnect so that it does not wait for a callback's answer.
-        process.send_signal(signal.SIGINT)
-        callbacks.disconnect()
-        if isinstance(error, KeyboardInterrupt):
-            print(_INTERRUPT_NOTICE, file=sys.stderr)
-            return _relay_until_exit(process, relays, interrupted=True)
-        _relay_until_exit(process, relays)
-        raise
-
-
-def _relay_until_exit(
-    process: subprocess.Popen[bytes], relays: _Readers, interrupted: bool = False
-) -> bool:
     """Relay output and forward each Ctrl-C until the process exits; return whether one came."""
+    readers = {**relays, callbacks.connection.fileno(): callbacks.serve} if callbacks else relays
+    interrupted = False
+    failure: BaseException | None = None
     while True:
         try:
-            _read_until_exit(process, relays)
-            return interrupted
+            _read_until_exit(process, readers)
+            break
         except KeyboardInterrupt:
             process.send_signal(signal.SIGINT)
             if not interrupted:  # the current batch may take long
                 interrupted = True
                 print(_INTERRUPT_NOTICE, file=sys.stderr)
+        except BaseException as error:  # from a callback, a signal handler or a closed stream
+            process.terminate()
+            failure = failure or error
+        # The runtime saves its results now, and must not wait for a callback's answer.
+        readers = relays
+        if callbacks:
+            callbacks.disconnect()
+    if failure:
+        raise failure
+    return interrupted
 
 
 def _read_until_exit(process: subprocess.Popen[bytes], readers: _Readers) -> None:
@@ -246,15 +241,22 @@ class _Relay:
             tty.setraw(self.write_end)
         self.tail = ""
         self._stream = stream
+        self._is_broken = False
         self._decoder = codecs.getincrementaldecoder("utf-8")(errors="replace")
 
     def forward(self) -> None:
         text = self._decoder.decode(os.read(self.read_end, _BUFFER_SIZE))
         self.tail = (self.tail + text)[-_BUFFER_SIZE:]
-        if not self._stream.isatty():  # notebooks do not implement "erase line"
-            text = text.replace("\r\x1b[K", f"\r{'':79}\r")
-        self._stream.write(text)
-        self._stream.flush()
+        if self._is_broken:  # the child would block on a full pipe
+            return
+        try:
+            if not self._stream.isatty():  # notebooks do not implement "erase line"
+                text = text.replace("\r\x1b[K", f"\r{'':79}\r")
+            self._stream.write(text)
+            self._stream.flush()
+        except Exception:
+            self._is_broken = True
+            raise
 
     def close(self) -> None:
         os.close(self.read_end)

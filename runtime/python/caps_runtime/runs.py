@@ -345,6 +345,7 @@ def run(
     Raises:
         RunError: The scenario is invalid, or training failed or diverged.
         KeyboardInterrupt: After Ctrl-C, once the partial results are saved.
+        SystemExit: With code 130 after SIGTERM or SIGHUP, once the partial results are saved.
         FileExistsError: `out` is not empty and `force` is not set.
         FileNotFoundError: The `caps_runtime` executable was not found.
         TypeError: A setting has no TOML representation, or a task or class cannot be pickled.

@@ -20,6 +20,7 @@ from typing import TYPE_CHECKING, Any
 
 from .. import _pickled, _scenario
 from .._errors import RunError
+from .._termination import exiting_at_termination
 from ..runs import _refuse_in_executor, _warn_of_private_pickle
 from ..task import Task
 from .results import StudyResults
@@ -70,6 +71,7 @@ def study(
         RunError: The study is invalid, a run failed, or all runs diverged.
         ValueError: `seeds`, `jobs` or `threads` is less than 1.
         KeyboardInterrupt: After Ctrl-C, once the partial results are saved.
+        SystemExit: With code 130 after SIGTERM or SIGHUP, once the partial results are saved.
         TypeError: A setting has no TOML representation, or a task or class cannot be pickled.
     """
     from . import results
@@ -101,7 +103,8 @@ def study(
     log = (lambda line: None) if quiet else print
     if isinstance(definition, Mapping):
         document = Document.of(_plain_definition(definition, folder))
-    finished = run_study(document, name, options, log)
+    with exiting_at_termination():
+        finished = run_study(document, name, options, log)
     log(f"\n{finished.text.rstrip()}")
     scenarios = [*folder.glob("**/seed-*/scenario.toml"), *folder.glob("**/best.toml")]
     _pickled.remove_unused(folder, scenarios)

@@ -18,6 +18,7 @@ from typing import Any
 
 from .. import _files, _program
 from .._errors import RunError
+from .._termination import Termination
 from .planning import Options
 from .program import Child
 from .slurm import Allocation, JobStep
@@ -178,12 +179,18 @@ class TrialPool:
             # means that the user wants to exit at once.
             if number == signal.SIGINT or not self.interrupts:
                 self.interrupts += 1
+            if isinstance(deferred := handlers.get(number), Termination):
+                deferred.is_requested = True
 
         numbers = [signal.SIGINT, signal.SIGTERM]
         if signal.getsignal(signal.SIGHUP) != signal.SIG_IGN:  # ignored under nohup
             numbers.append(signal.SIGHUP)
         is_main = threading.current_thread() is threading.main_thread()
-        handlers = {number: signal.signal(number, count) for number in numbers if is_main}
+        handlers: dict[int, Any] = {
+            number: signal.getsignal(number) for number in numbers if is_main
+        }
+        for number in handlers:
+            signal.signal(number, count)
         try:
             yield
         finally:
