@@ -260,6 +260,9 @@ struct start_training {
   int64_t elapsed = 0;
   /// The step count to restore if the node has lost it.
   int64_t step = 0;
+  /// The steps that the node has taken before it lost its process, without
+  /// those that it has skipped. Its stream of samples continues after them.
+  int64_t taken_steps = 0;
 };
 
 /// Ends a node's training, even in the middle of a step. The node then sends
@@ -395,7 +398,7 @@ auto inspect(auto& f, snapshot_marker& message) {
 
 auto inspect(auto& f, start_training& message) {
   return f(caf::meta::type_name("start_training"), message.elapsed,
-           message.step);
+           message.step, message.taken_steps);
 }
 
 auto inspect(auto& f, stop_training& message) {

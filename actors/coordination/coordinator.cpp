@@ -198,6 +198,14 @@ void lose_worker(coordinator_pointer self, const node_failed& failure) {
   caf::anon_send(state.config.evaluator, node_offline{failure.stamp});
 }
 
+/// Tells the membership actor how many steps a node has taken in all. If the
+/// node's process is lost, the next one continues its stream of samples there.
+void send_total_steps(const coordinator_state& state, node_id id) {
+  if (state.config.membership)
+    caf::anon_send(state.config.membership,
+                   progress{{.source = id}, state.steps.at(id)});
+}
+
 /// Adds a node's latest steps to its total, and reports them to the observer.
 void add_steps(coordinator_state& state, const progress& report) {
   if (report.steps == 0)
@@ -207,6 +215,8 @@ void add_steps(coordinator_state& state, const progress& report) {
   state.first_steps.try_emplace(id, report.stamp.step - report.steps);
   state.config.observer->notify(
     steps_taken{id, report.steps, state.first_steps[id]});
+  if (state.config.received_bytes) // the run has several processes
+    send_total_steps(state, id);
 }
 
 /// Adds a node's latest traffic to its total, if its process can be killed.
@@ -432,6 +442,8 @@ void start_nodes(coordinator_pointer self) {
     state.config.nodes->send_to_all(resume_node{});
   else
     state.config.nodes->send_to_all(start_training{});
+  for (const auto& [id, total] : state.steps)
+    send_total_steps(state, static_cast<node_id>(id));
   if (state.config.membership)
     self->send(state.config.membership, start_training{elapsed.count()});
   // A snapshot may have been taken after an evaluation was due, but before the
@@ -498,7 +510,7 @@ coordinator_actor::behavior_type coordinator(coordinator_pointer self,
       // A worker that restarts has forgotten its step count. The membership
       // actor keeps the count, and tells the new process.
       if (settings.membership && !settings.servers.empty())
-        self->send(settings.membership, progress);
+        self->send(settings.membership, caps::progress{progress.stamp});
     },
     [self](const node_event& report) {
       receive_report(self, report, [self](const node_event& event) {

@@ -429,7 +429,8 @@ void membership_state::readmit(const process_rejoined& message) {
     if (stopped || was.empty())
       continue;
     // The new process does not know the run's time or the node's step count.
-    caf::anon_send(handle_of(id), start_training{now().count(), steps[id]});
+    caf::anon_send(handle_of(id),
+                   start_training{now().count(), steps[id], taken_steps[id]});
     if (!was.mapped().returns || is_unavailable(id))
       continue;
     status_of(id) = member_status::rejoining;
@@ -1124,8 +1125,11 @@ membership(membership_actor::stateful_pointer<membership_state> self,
       self->state.handle_process_change(message);
     },
     [self](const progress& message) {
-      auto& step = self->state.steps[message.stamp.source];
-      step = std::max(step, message.stamp.step);
+      // The coordinator sends either a node's total of steps, or its step.
+      auto& state = self->state;
+      auto& known = message.steps > 0 ? state.taken_steps : state.steps;
+      auto& value = known[message.stamp.source];
+      value = std::max({value, message.steps, message.stamp.step});
     },
     [self](const update_rejected& message) {
       self->state.handle_rejected_update(message);

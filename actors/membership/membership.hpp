@@ -274,6 +274,10 @@ struct membership_state : membership_record {
 
   duration started{0};
   bool stopped = false;
+
+  /// The steps that each node has taken, if its process can be lost. Snapshots
+  /// hold the coordinator's counts, from which these come.
+  std::map<node_id, int64_t> taken_steps;
 };
 
 /// The actor that manages elastic membership. It injects faults, detects nodes

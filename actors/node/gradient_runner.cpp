@@ -201,7 +201,7 @@ const std::vector<upcoming_batch>& gradient_runner::look_ahead(int64_t count) {
 }
 
 void gradient_runner::skip_steps(int64_t steps) {
-  if (begun_ > 0 || !sampler_ || !sampler_->has_source())
+  if (steps <= 0 || begun_ > 0 || !sampler_ || !sampler_->has_source())
     return;
   // Skip whole passes without drawing them, and then single batches.
   for (; steps >= steps_per_pass();

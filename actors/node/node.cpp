@@ -381,6 +381,7 @@ void node::handle(const start_training& signal) {
     origin.stamp.sequence = late_join_sequence;
   origin.stamp.step = signal.step;
   origin.stamp.version = static_cast<uint64_t>(signal.elapsed); // for replay
+  origin.digest = static_cast<uint64_t>(signal.taken_steps);
   run_event(origin, no_message, [&] {
     // Only now, so that a pending run snapshot sees that the node has not
     // started.
@@ -412,6 +413,8 @@ void node::handle(const start_training& signal) {
             "local tensors, unless it loads its own saved state",
             parts_.id()));
       membership_.go_offline();
+      parts_.status.guarded(
+        [&] { computation_.gradients().skip_steps(signal.taken_steps); });
       return;
     }
     parts_.reporter.record_weights(snapshot_reason::start);

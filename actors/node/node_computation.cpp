@@ -65,8 +65,6 @@ void node_computation::launch() {
   is_held_ = parts_.views.holds(step) || is_computing();
   if (is_held_)
     return;
-  if (parts_.config.is_restarted)
-    gradients_.skip_steps(step);
   auto backlog = parts_.device.begin_gradient(parts_.messenger.now());
   if (program_work_) {
     gradients_.start(&self_, *program_work_);

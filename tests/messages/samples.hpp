@@ -265,12 +265,12 @@ inline auto fields(const progress& x) {
 }
 
 inline start_training sample(of<start_training>, const sample_actors&) {
-  return {7, 30};
+  return {7, 30, 25};
 }
 
 inline auto fields(const start_training& x) {
-  const auto& [elapsed, step] = x;
-  return std::tuple{elapsed, step};
+  const auto& [elapsed, step, taken_steps] = x;
+  return std::tuple{elapsed, step, taken_steps};
 }
 
 inline stop_training sample(of<stop_training>, const sample_actors&) {

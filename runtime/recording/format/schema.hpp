@@ -74,7 +74,8 @@ struct recording_table {
 /// - step, version: from the message stamp; the version of a "start" is the
 ///   time since training began, which is 0 unless the process joined later
 /// - staleness: receiver steps since that version; 0 if the sender was ahead
-/// - bytes, digest: serialized size and hash of the content
+/// - bytes, digest: serialized size and hash of the content; the digest of a
+///   "start" is the number of steps that the node took in earlier processes
 /// - state: hash of the receiver's parameters, if the event replaced them. In
 ///   a Python task's local steps, except the last of each `train`, state and
 ///   digest are a hash of the step, the loss and the norm

@@ -63,7 +63,7 @@ std::string deliver_control_event(const event_row& event,
                                   const rerun_inputs& inputs,
                                   const caf::actor& to, node_id nodes) {
   if (event.kind == event_kind::start) {
-    caf::anon_send(to, start_training{event.version, event.step});
+    caf::anon_send(to, start_training{event.version, event.step, event.digest});
   } else if (event.kind == event_kind::stop) {
     caf::anon_send(to, stop_training{});
   } else if (event.kind == event_kind::evaluation) {

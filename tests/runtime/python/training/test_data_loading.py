@@ -160,10 +160,14 @@ def test_a_node_continues_its_stream_after_an_absence(sandbox, settings):
     assert_same_bits(sandbox, "recorded")
 
 
-@pytest.mark.long
-def test_a_restarted_process_does_not_repeat_its_stream(sandbox):
-    settings = [task("endless"), "training.steps=600", "compute.delay=50ms"]
-    flags = ["--scenario=ring.toml", "--out=out", "--processes=3", "--threads=1"]
+@pytest.mark.matrix(2)
+@pytest.mark.parametrize("protocol", ["dsgd", "sync_sgd"])
+def test_a_restarted_process_continues_its_stream(sandbox, protocol):
+    settings = [task("endless"), f"protocol.name={protocol}", "optimizer.momentum=0"]
+    settings += ["training.steps=100000", "compute.delay=50ms"]
+    # Node 1 has a process of its own.
+    processes = 3 if protocol == "dsgd" else 4
+    flags = ["--scenario=ring.toml", "--out=out", f"--processes={processes}", "--threads=1"]
     (sandbox.path / "seen").touch()
     with running(sandbox, *flags, *(f"--set={setting}" for setting in settings)) as run:
         wait_for(lambda: len(seen_by_node_1(sandbox)) > 40, run)
@@ -172,7 +176,9 @@ def test_a_restarted_process_does_not_repeat_its_stream(sandbox):
         count = len(seen_by_node_1(sandbox))
         wait_for(lambda: len(seen_by_node_1(sandbox)) > count + 40, run)
     seen = seen_by_node_1(sandbox)
-    assert seen == sorted(set(seen))
+    assert set(seen) == set(range(max(seen) + 1))
+    # It repeats the steps that it had not reported, but does not start again.
+    assert seen.count(0) == 1
 
 
 @pytest.mark.long
