@@ -186,6 +186,9 @@ run_end status_tracker::assess(run_end end) const {
     end.text += "\n" + deadlock_advice();
   if (end.code == exit_code::success && !divergence_.empty())
     end = {exit_code::diverged, divergence_};
+  if (end.code == exit_code::success && weight_files_ != nullptr)
+    if (auto text = weight_files_->describe_missing_result())
+      end = {exit_code::lost, *text};
   end.degraded = degraded_;
   end.warnings = warnings_;
   end.excluded_nodes = excluded_nodes();

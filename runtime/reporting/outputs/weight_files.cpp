@@ -85,6 +85,17 @@ void weight_files::finish(exit_code outcome) {
   sync_file_system(folder_);
 }
 
+std::optional<std::string> weight_files::describe_missing_result() const {
+  if (!written_.empty() || nodes_with_weights(plan_).empty())
+    return std::nullopt;
+  return fmt::format(
+    "the run has no final model: {} lost or reset, and did not recover before "
+    "the end",
+    plan_.result.server        ? "a server was"
+    : plan_.result.is_joined() ? "the owners of a part were"
+                               : "all nodes were");
+}
+
 std::vector<std::string> weight_files::warnings(exit_code outcome) const {
   constexpr size_t listed_max = 8;
   std::vector<std::string> result;

@@ -5,6 +5,7 @@
 
 #include <filesystem>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -23,6 +24,10 @@ public:
                file_metadata metadata);
 
   void notify(const run_event& event) override;
+
+  /// Returns an error text if the run has none of the final models that it
+  /// should have, as when its server was reset shortly before the end.
+  std::optional<std::string> describe_missing_result() const;
 
   /// Names the nodes whose final model is missing from a run that has not
   /// succeeded, and says what their files hold instead.

@@ -322,6 +322,8 @@ void server_group::send_slice(const event& request) {
   named_values fields;
   if (known.parameters.defined())
     fields.set({"parameters", known.parameters});
+  else if (owner_.is_late_joiner() && owner_.step() > 0)
+    fields.set({"lost", 1.0}); // it has trained, but was restarted since
   owner_.reply(request.request, std::move(fields), "recovered",
                {.version = known.version});
 }

@@ -415,6 +415,15 @@ void worker_group::begin_recovery() {
 void worker_group::recover(const event& replies) {
   auto& node = owner_.node();
   phase_ = phase::training;
+  auto has_lost_copy
+    = [](const message& reply) { return reply.values.contains("lost"); };
+  if (node.step() == 0 && replies.received.size() == workers_.size()
+      && std::ranges::all_of(replies.received, has_lost_copy))
+    return owner_.fail(
+      error_code::node_lost,
+      fmt::format("server {} restarted without the model, and all its workers "
+                  "have lost their copies too",
+                  node.id()));
   // If all workers are cut off, ask again when the first one is back. Serving
   // it the initial parameters would discard all training so far.
   must_recover_again_ = replies.received.empty();

@@ -177,6 +177,33 @@ def test_restarted_server_does_not_wait_for_finished_workers(sandbox):
     assert summary(sandbox)["virtual_seconds"] < 10  # communication.timeout
 
 
+@pytest.mark.parametrize(
+    ("restarted", "cause"),
+    [
+        # It is back 30 ms before the end, and needs 50 ms to ask its workers.
+        ({SERVER: (1900, 70)}, "the run has no final model"),
+        (
+            {SERVER: (1650, 170), **{node: (1660 + 25 * node, 10) for node in range(SERVER)}},
+            "all its workers have lost their copies",
+        ),
+    ],
+    ids=["too late", "no copy"],
+)
+def test_server_that_cannot_recover_leaves_its_last_evaluated_model(sandbox, restarted, cause):
+    settings = ["protocol.name=async_sgd", "link.latency=25ms", "training={duration='2s'}"]
+    settings += ["evaluation.every=800ms", "checkpoint={every='800ms', keep=0}"]
+    faults = ", ".join(
+        f"{{kind='restart', node={node}, at='{at}ms', duration='{lasts}ms'}}"
+        for node, (at, lasts) in restarted.items()
+    )
+    assert cause in sandbox.train("tiny", *settings, f"fault=[{faults}]", code=5)
+    assert summary(sandbox)["status"] == "failed"
+    sandbox.train("tiny", *settings, out="healthy")
+    expected = sandbox.weights("healthy/checkpoints/interval-000002", SERVER)
+    found = sandbox.weights("out", SERVER)
+    assert all(found[name].equal(value) for name, value in expected.items())
+
+
 def test_run_fails_if_its_server_never_has_time_to_recover(sandbox):
     settings = ["protocol.name=sync_sgd", "link.latency=1s", restarts("20ms")]
     assert "training has made no progress" in sandbox.train("tiny", *SHORT, *settings, code=5)
