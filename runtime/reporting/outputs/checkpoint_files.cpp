@@ -2,6 +2,10 @@
 // checkpoints during a run. A position is the epoch, step,
 // round or interval of an evaluation. A resumed run keeps the checkpoints from
 // before its resume point.
+//
+// A node's final model may be that of a stop, which an undisturbed run would
+// not evaluate. If it becomes the best checkpoint, the previous one therefore
+// stays as a spare until the run has finished. `resume` goes back to the spare.
 
 #include "runtime/reporting/outputs/checkpoint_files.hpp"
 
@@ -35,6 +39,21 @@ constexpr auto last_key = "last";
 /// that produced the saved model.
 constexpr auto node_step_key = "node_step";
 constexpr auto file_ending = ".safetensors";
+/// Appended to the name of a best checkpoint. An empty spare stands for none.
+constexpr auto spare_suffix = ".spare";
+
+fs::path spare_of(fs::path file) {
+  return file += spare_suffix;
+}
+
+void keep_spare(const fs::path& file) {
+  if (fs::exists(spare_of(file)))
+    return;
+  if (fs::exists(file))
+    link_file(file, spare_of(file));
+  else
+    write_file(spare_of(file), "");
+}
 
 /// Parses the position from a directory name, if it has one.
 std::optional<int64_t> position_in(const std::string& name) {
@@ -121,7 +140,19 @@ void checkpoint_files::notify(const run_event& event) {
       if (!earlier_.empty() && report.final)
         ended_.insert(report.stamp.source);
     },
-    [&](const snapshot_evaluated& x) { save(x.report, x.row); });
+    [&](const snapshot_evaluated& x) { save(x.report, x.row); },
+    [&](const run_end& end) {
+      if (end.code == exit_code::success || end.code == exit_code::diverged)
+        drop_spares();
+    });
+}
+
+void checkpoint_files::drop_spares() const {
+  if (!fs::exists(folder_ / best_name))
+    return;
+  pinned_directory folder{folder_ / best_name};
+  for (const auto& [node, score] : best_)
+    fs::remove(spare_of(folder / weights_file_name(node)));
 }
 
 void checkpoint_files::copy_earlier() {
@@ -134,12 +165,17 @@ void checkpoint_files::copy_earlier() {
       // Unless this is a fork, it is still a model of this run.
       auto keeps_all = name == best_name && !is_fork_;
       for (const auto& file : files_in(folder)) {
-        if (!keeps_all && !precedes_resume(metadata_of(file)))
+        auto source = file;
+        if (fs::exists(spare_of(file)) && !precedes_resume(metadata_of(file)))
+          source = spare_of(file);
+        if (fs::is_empty(source)
+            || (!keeps_all && !precedes_resume(metadata_of(source))))
           continue;
         if (auto position = position_in(name))
           saved_positions_.insert(*position);
         create_folder(folder_ / name);
-        fs::copy_file(file, pinned_directory{folder_ / name} / file.filename());
+        fs::copy_file(source,
+                      pinned_directory{folder_ / name} / file.filename());
       }
     }
   scan_existing();
@@ -220,6 +256,11 @@ void checkpoint_files::save(const evaluation_report& report,
   auto [best, first] = best_.try_emplace(report.stamp.source, score);
   if (first || score > best->second) {
     best->second = score;
+    if (report.final) {
+      create_folder(folder_ / best_name);
+      keep_spare(pinned_directory{folder_ / best_name}
+                 / weights_file_name(report.stamp.source));
+    }
     write(folder_ / best_name, report,
           {{"metric", objective.name}, {score_key, to_text(score)}});
   }
@@ -241,7 +282,11 @@ void checkpoint_files::create_folder(const fs::path& folder) const {
   ensure_directory(folder_);
   write_manifest();
   ensure_directory(folder);
-  write_results_manifest(folder, weight_file_names(plan_));
+  auto names = weight_file_names(plan_);
+  if (folder.filename() == best_name)
+    for (const auto& name : weight_file_names(plan_))
+      names.push_back(name + spare_suffix);
+  write_results_manifest(folder, names);
 }
 
 void checkpoint_files::write(const fs::path& folder,

@@ -69,6 +69,7 @@ private:
   void write(const std::filesystem::path& folder,
              const evaluation_report& report, file_metadata more) const;
   void drop_old();
+  void drop_spares() const;
   /// Writes the manifest, so that checkpoints are replaced with the other
   /// results.
   void write_manifest() const;

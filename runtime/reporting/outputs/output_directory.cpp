@@ -15,6 +15,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <array>
 #include <ctime>
 #include <fstream>
 #include <optional>
@@ -126,20 +127,27 @@ void remove_results(const fs::path& folder) {
   }
 }
 
+/// Removes the files of a run that was killed while it prepared `folder`, and
+/// so has nothing to keep or to resume. A run claims metrics.csv first, creates
+/// it right after its recording, and unlists missing files when it exits.
+void remove_unstarted_run(const fs::path& folder) {
+  fs::remove(folder / manifest_name += atomic_file::temporary_suffix);
+  auto exists = [&](const char* name) { return fs::exists(folder / name); };
+  if (!is_in_manifest(folder, "metrics.csv")
+      || std::ranges::any_of(
+        std::array{"metrics.csv", "edges.csv", "summary.json", backup_name},
+        exists))
+    return;
+  remove_partial_results(folder);
+  remove_results(folder);
+}
+
 /// Replaces the uncommitted new results with the backup.
 void restore_backup(const fs::path& folder) {
   remove_results(folder);
   move_results(path_beneath(folder, backup_name), folder);
   std::error_code not_empty;
   fs::remove(folder / backup_name, not_empty);
-}
-
-/// Creates a hard link, or a copy where links are unsupported.
-void link_file(const fs::path& from, const fs::path& to) {
-  std::error_code no_links;
-  fs::create_hard_link(from, to, no_links);
-  if (no_links)
-    fs::copy_file(from, to);
 }
 
 } // namespace
@@ -154,6 +162,7 @@ output_directory::output_directory(fs::path folder, bool force,
   ensure_directory(folder_);
   if (!is_nested)
     lock_.emplace(folder_);
+  remove_unstarted_run(folder_);
   if (!force && has_entries_besides_lock(folder_))
     throw input_error(
       fmt::format("{} {}: the directory is not empty; choose another, or use "
@@ -297,6 +306,30 @@ void restore_earlier_results(const fs::path& folder) {
 bool is_in_manifest(const fs::path& folder, const std::string& name) {
   auto names = read_results_manifest(folder);
   return names && std::ranges::contains(*names, fs::path{name});
+}
+
+std::optional<fs::path> find_result(const fs::path& folder,
+                                    const fs::path& path) {
+  std::error_code missing;
+  auto relative = fs::canonical(path, missing)
+                    .lexically_relative(fs::canonical(folder, missing));
+  if (relative.empty() || *relative.begin() == "..")
+    return std::nullopt;
+  // The results are the entries that each directory on the way lists.
+  auto parent = folder;
+  for (const auto& name : relative) {
+    if (name != backup_name && !is_in_manifest(parent, name))
+      return std::nullopt;
+    parent /= name;
+  }
+  return relative;
+}
+
+void link_file(const fs::path& from, const fs::path& to) {
+  std::error_code no_links;
+  fs::create_hard_link(from, to, no_links);
+  if (no_links)
+    fs::copy_file(from, to);
 }
 
 std::filesystem::path output_directory::earlier() const {

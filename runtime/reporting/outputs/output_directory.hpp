@@ -83,6 +83,16 @@ void restore_earlier_results(const std::filesystem::path& folder);
 bool is_in_manifest(const std::filesystem::path& folder,
                     const std::string& name);
 
+/// If `path` is, or links to, one of the results that a new run in `folder`
+/// would replace, returns that result relative to `folder`.
+std::optional<std::filesystem::path>
+find_result(const std::filesystem::path& folder,
+            const std::filesystem::path& path);
+
+/// Creates a hard link, or a copy where links are unsupported.
+void link_file(const std::filesystem::path& from,
+               const std::filesystem::path& to);
+
 /// Returns all names that a run may write, except for its weight files.
 std::vector<std::string> result_file_names();
 
