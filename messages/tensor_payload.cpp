@@ -31,6 +31,31 @@ constexpr auto alignment = std::align_val_t{64};
 
 std::atomic<size_t> bytes_max{size_t{1} << 30};
 
+thread_local payload_allocation_scope::allocator scoped_allocator = nullptr;
+
+/// A block from `scoped_allocator`.
+class block_storage final : public borrowed_storage {
+public:
+  block_storage(std::shared_ptr<void> block, size_t bytes)
+    : borrowed_storage({static_cast<const std::byte*>(block.get()), bytes}),
+      block_(std::move(block)) {}
+
+private:
+  std::shared_ptr<void> block_;
+};
+
+/// Returns new storage, and the address at which to fill it.
+std::pair<std::shared_ptr<const payload_storage>, void*>
+allocate_payload(size_t bytes) {
+  if (scoped_allocator != nullptr && bytes > 0) {
+    auto block = scoped_allocator(bytes);
+    return {std::make_shared<block_storage>(block, bytes), block.get()};
+  }
+  auto storage = std::make_shared<host_storage>(bytes);
+  auto* data = storage->data();
+  return {std::move(storage), data};
+}
+
 struct element_traits {
   std::string_view name;
   size_t bytes;
@@ -208,13 +233,20 @@ caf::error inspect(caf::deserializer& source, tensor_payload& payload) {
     return make_error(error_code::truncated_payload,
                       fmt::format("payload of {} bytes, only {} have arrived",
                                   bytes, binary->remaining()));
-  auto storage = std::make_shared<host_storage>(bytes);
+  auto [storage, data] = allocate_payload(bytes);
   if (bytes > 0)
-    if (auto err = source.apply_raw(bytes, storage->data()))
+    if (auto err = source.apply_raw(bytes, data))
       return err;
   payload = tensor_payload{static_cast<element_type>(type), std::move(shape),
                            std::move(storage)};
   return caf::none;
+}
+
+payload_allocation_scope::payload_allocation_scope(allocator allocate) noexcept
+  : previous_(std::exchange(scoped_allocator, allocate)) {}
+
+payload_allocation_scope::~payload_allocation_scope() {
+  scoped_allocator = previous_;
 }
 
 size_t payload_bytes_max() noexcept {

@@ -171,6 +171,22 @@ size_t wire_size(const tensor_payload& payload) noexcept;
 /// deserializing it fails.
 constexpr size_t payload_rank_max = 8;
 
+/// While this object exists, the payloads that this thread deserializes get
+/// their memory from `allocate`, which must align it to 64 bytes.
+class payload_allocation_scope {
+public:
+  using allocator = std::shared_ptr<void> (*)(size_t bytes);
+
+  explicit payload_allocation_scope(allocator allocate) noexcept;
+  ~payload_allocation_scope();
+
+  payload_allocation_scope(const payload_allocation_scope&) = delete;
+  payload_allocation_scope& operator=(const payload_allocation_scope&) = delete;
+
+private:
+  allocator previous_;
+};
+
 /// The largest payload that can be deserialized, in bytes. Defaults to 1 GiB; a
 /// run raises it to fit its messages.
 size_t payload_bytes_max() noexcept;

@@ -62,25 +62,26 @@ void node_snapshotter::save(int64_t number) {
   saved_node result{parts_.id(), number,
                     is_settled() && !parts_.status.is_idle()};
   try {
-    if (result.is_settled) {
-      state_writer writer;
+    state_writer writer;
+    if (result.is_settled)
       visit_state(writer);
-      result.state = to_safetensors(writer.contents());
+    auto state = writer.contents();
+    result.state = &state;
+    // The snapshot must also include the messages in flight from these senders.
+    if (parts_.status.is_training()) {
+      result.computes = computation_.is_computing();
+      result.view = parts_.views.number();
+      for (const auto& sender : parts_.config.in_neighbors)
+        result.senders.push_back(sender.id);
     }
+    parts_.events.save_node(std::move(result));
   } catch (const std::exception& problem) {
-    result.is_settled = false; // the run continues without this snapshot
+    // The run continues without this snapshot.
     parts_.reporter.warn(
       fmt::format("node {} cannot be saved in a run snapshot: {}", parts_.id(),
                   message_of(problem)));
+    parts_.events.save_node({parts_.id(), number, /*is_settled=*/false});
   }
-  // The snapshot must also include the messages in flight from these senders.
-  if (parts_.status.is_training()) {
-    result.computes = computation_.is_computing();
-    result.view = parts_.views.number();
-    for (const auto& sender : parts_.config.in_neighbors)
-      result.senders.push_back(sender.id);
-  }
-  parts_.events.save_node(std::move(result));
 }
 
 void node_snapshotter::save_and_mark(int64_t number) {

@@ -147,6 +147,8 @@ struct event_end {
 /// `saved_node::view` of a node that is offline, finished or not started.
 inline constexpr int64_t inactive_view = -1;
 
+struct tensor_file;
+
 /// A node's contribution to a run snapshot on the real clock.
 struct saved_node {
   node_id id = no_node;
@@ -154,8 +156,8 @@ struct saved_node {
   int64_t number = 0;
   /// False during a view change or a fault; the other fields are then unset.
   bool is_settled = true;
-  /// A safetensors file.
-  std::string state{};
+  /// The node's fields; valid only during `event_sink::save_node`.
+  const tensor_file* state = nullptr;
   /// Whether a gradient computation is pending.
   bool computes = false;
   /// The membership view in which the node trains.

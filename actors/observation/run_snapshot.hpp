@@ -1,5 +1,7 @@
 #pragma once
 
+#include "actors/observation/shared_bytes.hpp"
+
 #include <cstddef>
 #include <cstdint>
 #include <string>
@@ -27,11 +29,11 @@ struct run_snapshot {
   int64_t number = 0;
   /// The clock, in-flight messages, links, coordinator and evaluator, as a
   /// safetensors file.
-  std::string run;
+  shared_bytes run;
   /// Node states (`node::visit_state`) as safetensors files, by id; empty for
   /// nodes of other processes, and for clients that have no actor yet (see
   /// `node_directory`).
-  std::vector<std::string> nodes;
+  std::vector<shared_bytes> nodes;
   /// The metrics history as a sequence of safetensors files. A newly taken
   /// snapshot holds only the metrics since the previous one.
   std::vector<std::string> observed;
@@ -43,7 +45,7 @@ struct run_snapshot {
     int64_t position = 0;
     /// Time of the event at `position`, in nanoseconds.
     int64_t time = 0;
-    std::string run;
+    shared_bytes run;
   };
 
   /// Only if `number` is set: the processes that were up, by ascending index,
@@ -63,9 +65,10 @@ struct run_snapshot {
     auto result = run.size();
     for (const auto& share : processes)
       result += share.run.size();
-    for (const auto* list : {&nodes, &observed})
-      for (const auto& file : *list)
-        result += file.size();
+    for (const auto& file : nodes)
+      result += file.size();
+    for (const auto& file : observed)
+      result += file.size();
     return result;
   }
 };

@@ -326,14 +326,16 @@ void format(const tensor_file& contents, const std::string& name, B begin,
     write(bytes_of(tensor.value));
 }
 
-tensor_file read_all(reader in) {
+tensor_file read_all(reader in, const byte_allocator& allocate = {}) {
   tensor_file result;
   for (const auto& slot : in.header().tensors) {
     if (slot.needs_widening)
       throw data_error(fmt::format(
         "{}: '{}' has an unsigned dtype, which only datasets may use",
         in.name(), slot.name));
-    auto value = at::empty(slot.shape, slot.dtype);
+    auto value = allocate && slot.dtype == at::kByte && slot.shape.size() == 1
+                   ? allocate(static_cast<size_t>(slot.shape.front()))
+                   : at::empty(slot.shape, slot.dtype);
     in.read_data(bytes_of(value));
     result.tensors.push_back({slot.name, std::move(value)});
   }
@@ -378,6 +380,34 @@ tensor_file from_safetensors(std::span<const std::string_view> pieces,
                              const std::string& name, checksums verification) {
   memory_source source{pieces};
   return read_all({source, name, verification});
+}
+
+at::Tensor to_safetensors(const tensor_file& contents,
+                          const byte_allocator& allocate) {
+  at::Tensor result;
+  std::byte* next = nullptr;
+  format(
+    contents, "tensors",
+    [&](size_t size) {
+      result = allocate(size);
+      next = bytes_of(result).data();
+    },
+    [&](std::span<const std::byte> bytes) {
+      next = std::ranges::copy(bytes, next).out;
+    });
+  return result;
+}
+
+tensor_file read_safetensors(const std::filesystem::path& path,
+                             const byte_allocator& allocate) {
+  file_source source{path};
+  return read_all({source, path.string(), checksums::required}, allocate);
+}
+
+tensor_file from_safetensors(std::string_view bytes, const std::string& name,
+                             const byte_allocator& allocate) {
+  memory_source source{std::span{&bytes, 1}};
+  return read_all({source, name, checksums::required}, allocate);
 }
 
 safetensors_header read_safetensors_header(const std::filesystem::path& path,

@@ -9,6 +9,7 @@
 #include <ATen/core/Tensor.h>
 
 #include <filesystem>
+#include <functional>
 #include <map>
 #include <span>
 #include <string>
@@ -63,6 +64,19 @@ tensor_file from_safetensors(std::string_view bytes, const std::string& name,
 tensor_file from_safetensors(std::span<const std::string_view> pieces,
                              const std::string& name,
                              checksums verification = checksums::required);
+
+/// Returns an uninitialized uint8 vector on the CPU.
+using byte_allocator = std::function<at::Tensor(size_t size)>;
+
+/// These overloads are for contents that may exceed the memory. The serialized
+/// file, or the uint8 vectors that are read, come from `allocate`. The readers
+/// require checksums.
+at::Tensor to_safetensors(const tensor_file& contents,
+                          const byte_allocator& allocate);
+tensor_file read_safetensors(const std::filesystem::path& path,
+                             const byte_allocator& allocate);
+tensor_file from_safetensors(std::string_view bytes, const std::string& name,
+                             const byte_allocator& allocate);
 
 /// Reads and validates only the header.
 safetensors_header read_safetensors_header(const std::filesystem::path& path,

@@ -35,7 +35,7 @@ private:
 
 /// Collects visited state. Tensors are not copied, so serialize `contents()`
 /// before the component changes them.
-class state_writer final : public scoped_visitor {
+class state_writer : public scoped_visitor {
 public:
   void tensor(std::string_view name, at::Tensor& value) override;
   void integer(std::string_view name, int64_t& value) override;

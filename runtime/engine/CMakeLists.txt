@@ -53,4 +53,5 @@ caps_sources(engine GROUP execution
   snapshots/observation_log.cpp
   snapshots/run_archive.cpp
   snapshots/sim_snapshotter.cpp
-  snapshots/snapshot_assembler.cpp)
+  snapshots/snapshot_assembler.cpp
+  snapshots/snapshot_storage.cpp)

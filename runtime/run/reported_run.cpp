@@ -55,6 +55,7 @@
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
+#include <atomic>
 #include <cmath>
 #include <cstdio>
 #include <ranges>
@@ -107,6 +108,20 @@ void check_space_for_weights(const run_plan& plan,
                             "need {}, but only {} are free",
                             folder.string(), human_bytes(needed),
                             human_bytes(free)));
+}
+
+/// Refuses a run that would replace one of its own inputs, such as the weights
+/// of `model.init_from`. It could then be neither resumed nor repeated.
+void check_inputs_remain(const run_plan& plan,
+                         const std::filesystem::path& out) {
+  for (const auto& [key, path] : declared_paths(plan.scenario))
+    // A run writes the copies of its Python files again.
+    if (auto result = find_result(out, path);
+        result && *result->begin() != sources_folder)
+      throw input_error(fmt::format(
+        "{}: {} is a result of the earlier run in {}, which this run would "
+        "replace; choose another --out, or use a copy of the file",
+        key, path, out.string()));
 }
 
 /// Returns the warnings that may appear in the result files. A run with
@@ -274,13 +289,12 @@ void watch_run(const run_plan& plan, status_tracker& status) {
 }
 
 /// Returns the scenario's recording options, without an output file.
-recorder_options recording_options(const run_plan& plan) {
+recorder_options recording_options(const run_plan& plan, size_t processes) {
   recorder_options result;
   result.level = parse_recording_level(plan.scenario.recording);
   result.snapshots = intervals_of(plan).snapshots;
   result.budget = plan.scenario.recording_budget;
-  result.run_snapshots = run_snapshot_times_of(plan);
-  result.client_state_bytes = client_state_bytes(plan);
+  plan_run_snapshots(plan, processes, result);
   result.disclosures = plan.training.disclosures;
   return result;
 }
@@ -291,10 +305,14 @@ recorder* add_recorder(const run_plan& plan, const run_settings& settings,
                        const report_options& options,
                        const std::shared_ptr<spdlog::logger>& log,
                        observers& all) {
-  auto recorder_settings = recording_options(plan);
+  auto recorder_settings = recording_options(plan, settings.processes);
   recorder_settings.file = options.out / "run.caps";
-  recorder_settings.on_failure = [log](const std::string& reason) {
+  // A resumed run must not replace the earlier recording with a part of it.
+  auto is_required = std::make_shared<std::atomic<bool>>(!!options.caught_up);
+  recorder_settings.on_failure = [log, is_required](const std::string& reason) {
     check_may_write(); // the cause may be that the directory is gone
+    if (*is_required)
+      return;
     log->error("recording stopped: {}", reason);
     print_diagnostic("error: recording stopped: {}; the run continues\n",
                      reason);
@@ -326,7 +344,14 @@ recorder* add_recorder(const run_plan& plan, const run_settings& settings,
     metadata.meta["warnings"] = json_line(warnings);
   if (options.prefix_length > 0)
     metadata.meta["prefix_length"] = std::to_string(options.prefix_length);
-  return &all.add<recorder>(std::move(recorder_settings), std::move(metadata));
+  auto& result
+    = all.add<recorder>(std::move(recorder_settings), std::move(metadata));
+  if (is_required->exchange(false))
+    if (auto failure = result.outcome().failure; !failure.empty())
+      throw error(fmt::format("{}; resume needs room for a copy of the "
+                              "recording; {} is unchanged",
+                              failure, options.out.string()));
+  return &result;
 }
 
 /// Returns the comment that begins the scenario.toml of a fork. That file has
@@ -560,8 +585,8 @@ std::unique_ptr<recorder> make_part_recorder(const run_plan& plan,
                                              const launch_spec& spec) {
   if (spec.part.empty() || !plan.training.disclosures.allows(disclosure::trace))
     return nullptr;
-  auto recorder_settings = recording_options(plan);
   auto processes = spec.placement.processes();
+  auto recorder_settings = recording_options(plan, processes);
   recorder_settings.file = spec.part;
   recorder_settings.part = part_descriptor(
     spec.run, spec.process, processes, spec.placement.nodes_of(spec.process));
@@ -591,6 +616,8 @@ exit_code run_and_report(const run_plan& plan, const run_settings& settings,
   // Prepare the directory. Earlier results stay in a backup until
   // `output_committer` sees the nodes run, so a failed start loses nothing.
   load_client_test_sets(plan);
+  if (options.force && !options.caught_up)
+    check_inputs_remain(plan, out);
   output_directory results{out, options.force};
   // A resumed run writes these files only at its end. It keeps the earlier ones
   // until then, so that the directory has weights whenever the run is killed.
@@ -607,7 +634,7 @@ exit_code run_and_report(const run_plan& plan, const run_settings& settings,
   memory_meter memory;
   status_tracker all{plan};
   log_plan_warnings(plan, options, *log, all);
-  if (auto text = describe_omitted_snapshots(plan))
+  if (auto text = describe_omitted_snapshots(plan, settings.processes))
     log->info("{}", *text);
   std::optional<privacy_report> privacy;
   if (plan.training.privacy != nullptr

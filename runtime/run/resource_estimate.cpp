@@ -17,6 +17,7 @@
 #include "runtime/engine/planning/data_loading.hpp"
 #include "runtime/engine/planning/intervals.hpp"
 #include "runtime/engine/planning/run_length.hpp"
+#include "runtime/engine/snapshots/snapshot_storage.hpp"
 #include "runtime/os/memory_meter.hpp"
 #include "runtime/os/spill_file.hpp"
 #include "runtime/recording/store/recorder.hpp"
@@ -192,26 +193,57 @@ double due_run_snapshots(const run_plan& plan, const memory_cost& state) {
                     1.0, rounds);
 }
 
-bool run_snapshots_too_large(const run_plan& plan, const memory_cost& state) {
-  auto bytes_max = static_cast<double>(memory_limit_bytes()) / 8;
-  // A snapshot copies all spilled vectors into memory.
+/// Whether run snapshots pass through a temporary file instead of the memory.
+/// Several processes cannot do so, because they send their shares as messages.
+bool streams_snapshots(const run_plan& plan, const memory_cost& state,
+                       size_t processes) {
+  // The file holds the serialized messages, the snapshot that they become part
+  // of, and the previous snapshot until that is written.
+  auto needed = 3 * run_snapshot_bytes(plan, state);
   if (spills_vectors(plan, state))
-    bytes_max = std::min(bytes_max, 1e9);
-  return !intervals_of(plan).snapshots.is_required
-         && run_snapshot_bytes(plan, state) > bytes_max;
+    needed += state.resident * vector_bytes(plan);
+  return processes == 1
+         && needed <= static_cast<double>(spill_file::available_bytes());
 }
 
-/// Whether even a single snapshot, at an interruption, may exhaust the memory.
-bool is_snapshot_impossible(const run_plan& plan, const memory_cost& state) {
-  return !intervals_of(plan).snapshots.is_required
-         && spills_vectors(plan, state)
-         && run_snapshot_bytes(plan, state)
-              > static_cast<double>(memory_limit_bytes()) / 2;
+/// The memory that a run snapshot takes until it is written.
+double run_snapshot_memory(const run_plan& plan, const memory_cost& state,
+                           size_t processes) {
+  auto whole = run_snapshot_bytes(plan, state);
+  if (!streams_snapshots(plan, state, processes))
+    return whole;
+  // One message at a time is serialized in memory, with three copies.
+  return std::min(whole, snapshot_memory_bytes + 3 * vector_bytes(plan));
 }
 
-double run_snapshots(const run_plan& plan, const memory_cost& state) {
-  return run_snapshots_too_large(plan, state) ? 0
-                                              : due_run_snapshots(plan, state);
+run_snapshot_times affordable_snapshots(const run_plan& plan,
+                                        const memory_cost& state,
+                                        size_t processes) {
+  if (intervals_of(plan).snapshots.is_required
+      || streams_snapshots(plan, state, processes))
+    return run_snapshot_times::regularly;
+  auto bytes = run_snapshot_bytes(plan, state);
+  auto memory = static_cast<double>(memory_limit_bytes());
+  // The snapshot copies the vectors that were spilled in order to fit.
+  auto spills = spills_vectors(plan, state);
+  if (spills && bytes > memory / 2)
+    return run_snapshot_times::never;
+  return bytes > memory / 8 || (spills && bytes > 1e9)
+           ? run_snapshot_times::at_stop
+           : run_snapshot_times::regularly;
+}
+
+double run_snapshots(const run_plan& plan, const memory_cost& state,
+                     size_t processes) {
+  return affordable_snapshots(plan, state, processes)
+             == run_snapshot_times::regularly
+           ? due_run_snapshots(plan, state)
+           : 0;
+}
+
+size_t recorded_snapshot_bytes_max(const run_plan& plan,
+                                   const memory_cost& state) {
+  return spills_vectors(plan, state) ? snapshot_memory_bytes : SIZE_MAX;
 }
 
 /// How often the recorder keeps the nodes' parameters between start and end.
@@ -237,13 +269,18 @@ double node_snapshot_bytes(const run_plan& plan) {
 // -- disk ---------------------------------------------------------------------
 
 /// The number of run snapshots that fit into the recording.
-double recorded_run_snapshots(const run_plan& plan, const memory_cost& state) {
+double recorded_run_snapshots(const run_plan& plan, const memory_cost& state,
+                              size_t processes) {
+  if (run_snapshot_bytes(plan, state)
+      > static_cast<double>(recorded_snapshot_bytes_max(plan, state)))
+    return 0;
   auto quarter = static_cast<double>(plan.scenario.recording_budget) / 4;
-  return std::min(run_snapshots(plan, state),
+  return std::min(run_snapshots(plan, state, processes),
                   std::floor(quarter / run_snapshot_bytes(plan, state)));
 }
 
-double recording_bytes(const run_plan& plan, const memory_cost& state) {
+double recording_bytes(const run_plan& plan, const memory_cost& state,
+                       size_t processes) {
   const auto& scenario = plan.scenario;
   if (scenario.recording == "off")
     return 0;
@@ -260,27 +297,28 @@ double recording_bytes(const run_plan& plan, const memory_cost& state) {
   auto actors = spawned_nodes(plan);
   result += recorded_bytes_per_event * (steps_of_all(plan) + messages + actors)
             + compressed_bytes_per_node * actors
-                * recorded_run_snapshots(plan, state);
+                * recorded_run_snapshots(plan, state, processes);
   if (scenario.recording == "payloads")
     result += sent_bytes(plan, state);
-  auto snapshots
-    = node_snapshot_bytes(plan)
-      + recorded_run_snapshots(plan, state) * state.stored * vector_bytes(plan);
+  auto snapshots = node_snapshot_bytes(plan)
+                   + recorded_run_snapshots(plan, state, processes)
+                       * state.stored * vector_bytes(plan);
   return result
          + std::min(snapshot_compression_ratio * snapshots,
                     static_cast<double>(scenario.recording_budget));
 }
 
 /// The size of the weight files, checkpoints and the latest run snapshot.
-double other_file_bytes(const run_plan& plan, const memory_cost& state) {
+double other_file_bytes(const run_plan& plan, const memory_cost& state,
+                        size_t processes) {
   const auto& scenario = plan.scenario;
   auto every = intervals_of(plan).checkpoint;
   auto checkpoints = every > 0 ? estimated_positions(plan) / every : 0;
   if (scenario.checkpoint_keep > 0)
     checkpoints = std::min(checkpoints, scenario.checkpoint_keep);
   auto copies = 1 + checkpoints + (scenario.checkpoint_best ? 1 : 0);
-  auto overflows
-    = run_snapshots(plan, state) > recorded_run_snapshots(plan, state);
+  auto overflows = run_snapshots(plan, state, processes)
+                   > recorded_run_snapshots(plan, state, processes);
   return static_cast<double>(copies) * weights_bytes(plan)
          + (overflows ? run_snapshot_bytes(plan, state) : 0);
 }
@@ -369,7 +407,8 @@ double full_edge_bytes(const run_plan& plan, const memory_cost& state) {
   return std::clamp(sent - rate * seconds, 0.0, window);
 }
 
-double output_memory(const run_plan& plan, const memory_cost& state) {
+double output_memory(const run_plan& plan, const memory_cost& state,
+                     size_t processes) {
   auto result = 0.0;
   if (plan.scenario.evaluation_mean_model && plan.training.servers.empty())
     result += vector_bytes(plan);
@@ -377,8 +416,8 @@ double output_memory(const run_plan& plan, const memory_cost& state) {
     result += recorder_memory(plan);
   // On its way into the recording, a snapshot holds about four copies of the
   // messages of each edge.
-  if (run_snapshots(plan, state) > 0)
-    result += 1.1 * run_snapshot_bytes(plan, state)
+  if (run_snapshots(plan, state, processes) > 0)
+    result += 1.1 * run_snapshot_memory(plan, state, processes)
               + 4 * full_edge_bytes(plan, state) * plan.training.nodes
                   * plan.training.communication.mean_degree;
   return result;
@@ -453,7 +492,7 @@ memory_items memory_of_run(const run_plan& plan, const memory_cost& state,
                    + memory_per_planned_node * nodes,
           .transport = transport_memory(plan, processes)
                        + unawaited_message_memory(plan, state),
-          .outputs = output_memory(plan, state)};
+          .outputs = output_memory(plan, state, processes)};
 }
 
 /// Throws `input_error` if `needed` exceeds the memory of `processes`
@@ -685,13 +724,13 @@ resource_estimate estimate_resources(const run_plan& plan, size_t threads,
   auto state = memory_of_nodes(plan);
   auto memory = memory_of_run(plan, state, processes).total();
   auto step = probe_step(plan);
-  auto recording = recording_bytes(plan, state);
+  auto recording = recording_bytes(plan, state, processes);
   return {.memory_bytes = memory + step.library_bytes
                           + static_cast<double>(std::max(threads, processes))
                               * step.working_bytes,
           .gpu_memory_bytes = gpu_memory(plan, threads, processes),
           .recording_bytes = recording,
-          .disk_bytes = recording + other_file_bytes(plan, state),
+          .disk_bytes = recording + other_file_bytes(plan, state, processes),
           .temporary_bytes = spilled_bytes(plan, state, processes),
           .wall_seconds = wall_seconds(plan, step, threads)};
 }
@@ -702,22 +741,26 @@ void check_memory(const run_plan& plan, size_t processes) {
                 plan.nodes.size(), processes);
 }
 
-std::optional<std::string> describe_omitted_snapshots(const run_plan& plan) {
+std::optional<std::string> describe_omitted_snapshots(const run_plan& plan,
+                                                      size_t processes) {
   auto state = memory_of_nodes(plan);
-  if (is_snapshot_impossible(plan, state))
-    return fmt::format(
-      "run snapshots are off, because each would take about {} of memory; "
-      "'fork' and 'resume' will recompute the run from its start",
-      human_bytes(run_snapshot_bytes(plan, state)));
-  if (!run_snapshots_too_large(plan, state)
-      || due_run_snapshots(plan, state) == 0)
+  auto times = affordable_snapshots(plan, state, processes);
+  auto size = human_bytes(run_snapshot_bytes(plan, state));
+  auto remedy = processes == 1 ? ", or set TMPDIR to a disk with room for "
+                                 "them, without ulimit -v"
+                               : "";
+  if (times == run_snapshot_times::regularly
+      || (times == run_snapshot_times::at_stop
+          && due_run_snapshots(plan, state) == 0))
     return std::nullopt;
+  auto has_last = times == run_snapshot_times::at_stop;
   return fmt::format(
-    "run snapshots are off until the run is interrupted, because each would "
-    "take about {} of memory; 'fork', and 'resume' after a crash, will "
-    "recompute the run from its start; to take them anyway, set "
-    "recording.snapshot_every",
-    human_bytes(run_snapshot_bytes(plan, state)));
+    "run snapshots are off{}, because each would take about {} of memory; {} "
+    "will recompute the run from its start; to take them anyway, set "
+    "recording.snapshot_every{}",
+    has_last ? " until the run is interrupted" : "", size,
+    has_last ? "'fork', and 'resume' after a crash," : "'fork' and 'resume'",
+    remedy);
 }
 
 void check_host_memory(const run_plan& plan, std::span<const node_id> nodes) {
@@ -734,17 +777,16 @@ void check_simulation_memory(const run_plan& plan) {
     check_host_memory(plan, {});
 }
 
-run_snapshot_times run_snapshot_times_of(const run_plan& plan) {
+void plan_run_snapshots(const run_plan& plan, size_t processes,
+                        recorder_options& options) {
   auto state = memory_of_nodes(plan);
-  if (!plan.facts.can_save_state || is_snapshot_impossible(plan, state))
-    return run_snapshot_times::never;
-  return run_snapshots_too_large(plan, state) ? run_snapshot_times::at_stop
-                                              : run_snapshot_times::regularly;
-}
-
-size_t client_state_bytes(const run_plan& plan) {
-  return static_cast<size_t>(
-    client_snapshot_bytes(plan, memory_of_nodes(plan)));
+  options.run_snapshots = plan.facts.can_save_state
+                            ? affordable_snapshots(plan, state, processes)
+                            : run_snapshot_times::never;
+  options.client_state_bytes
+    = static_cast<size_t>(client_snapshot_bytes(plan, state));
+  options.run_snapshot_bytes_max = recorded_snapshot_bytes_max(plan, state);
+  options.weights_bytes = static_cast<size_t>(weights_bytes(plan));
 }
 
 } // namespace caps

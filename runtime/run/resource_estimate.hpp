@@ -60,7 +60,8 @@ resource_estimate estimate_resources(const run_plan& plan, size_t threads,
 void check_memory(const run_plan& plan, size_t processes);
 
 /// Returns a note if run snapshots are too large to be taken regularly.
-std::optional<std::string> describe_omitted_snapshots(const run_plan& plan);
+std::optional<std::string> describe_omitted_snapshots(const run_plan& plan,
+                                                      size_t processes);
 
 /// Like `check_memory`, for the `nodes` that this host runs; for all nodes if
 /// that is empty.
@@ -71,12 +72,14 @@ void check_host_memory(const run_plan& plan, std::span<const node_id> nodes);
 /// have been on other hosts.
 void check_simulation_memory(const run_plan& plan);
 
-/// Returns when the run takes run snapshots. If each would occupy more than an
+struct recorder_options;
+
+/// Sets when the run takes run snapshots, and where it stores them. If they
+/// cannot pass through a temporary file, and each would occupy more than an
 /// eighth of the memory, it risks one only at a stop, after the weights are
 /// saved.
-run_snapshot_times run_snapshot_times_of(const run_plan& plan);
-
-/// Returns `recorder_options::client_state_bytes`.
-size_t client_state_bytes(const run_plan& plan);
+/// @param processes the processes on all hosts
+void plan_run_snapshots(const run_plan& plan, size_t processes,
+                        recorder_options& options);
 
 } // namespace caps

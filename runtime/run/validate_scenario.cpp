@@ -648,7 +648,8 @@ exit_code validate_scenario(const run_options& options,
     check_placement(plan, *hosts);
   else
     check_memory(plan, options.processes);
-  if (auto text = describe_omitted_snapshots(plan))
+  if (auto text = describe_omitted_snapshots(plan, hosts ? hosts->all().size()
+                                                         : options.processes))
     plan.findings.note(*text);
   if (plan.facts.rounds && plan.facts.rounds->compares_uploads)
     plan.findings.note(

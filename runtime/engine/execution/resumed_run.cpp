@@ -13,6 +13,8 @@
 #include "runtime/engine/execution/run.hpp"
 #include "runtime/engine/snapshots/sim_snapshotter.hpp"
 
+#include <ATen/ops/empty.h>
+
 #include <caf/send.hpp>
 
 #include <algorithm>
@@ -24,7 +26,7 @@ namespace caps {
 namespace {
 
 /// Returns the step count in a serialized node state; 0 for an absent node.
-int64_t step_in(const std::string& state) {
+int64_t step_in(std::string_view state) {
   int64_t result = 0;
   if (state == absent_node_state)
     return result;
@@ -32,6 +34,14 @@ int64_t step_in(const std::string& state) {
   state_reader reader{from_safetensors(state, origin), origin};
   visit_value(reader, "step", result);
   return result;
+}
+
+/// Has LibTorch allocate the payloads of restored messages, as it did in the
+/// original run. They then wait in the spill file if the run has one.
+std::shared_ptr<void> allocate_restored_payload(size_t bytes) {
+  auto owner = std::make_shared<at::Tensor>(
+    at::empty({static_cast<int64_t>(bytes)}, at::kByte));
+  return {owner, owner->data_ptr()};
 }
 
 /// Returns the message that a node receives for `pending`.
@@ -79,6 +89,7 @@ resumed_run::resumed_run(const run_snapshot& state, const run_plan& plan,
     coordinator_(std::make_shared<coordinator_state>()),
     evaluator_(std::make_shared<evaluator_state>()) {
   check_nodes(state, plan.nodes.size());
+  payload_allocation_scope payloads{allocate_restored_payload};
   auto run = reader_of_run(state);
   visit_value(run, "now", now_);
   visit_due(run, system, due_);
@@ -147,6 +158,7 @@ void resumed_run::restore_nodes(
   auto restore_node = [this, events, outcome](node& restored) {
     std::exception_ptr failure;
     try {
+      payload_allocation_scope payloads{allocate_restored_payload};
       restore(restored, state_);
       if (events != nullptr)
         for (const auto& from : restored.in_neighbors())

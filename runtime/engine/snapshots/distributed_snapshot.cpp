@@ -14,6 +14,7 @@
 #include "models/io/state_archive.hpp"
 #include "models/tensor/state_values.hpp"
 #include "runtime/engine/snapshots/run_archive.hpp"
+#include "runtime/engine/snapshots/snapshot_storage.hpp"
 
 #include <caf/actor_clock.hpp>
 
@@ -217,6 +218,8 @@ bool distributed_snapshot::take(node_id to, const observed_message& message,
 }
 
 void distributed_snapshot::save_node(saved_node saved) {
+  auto bytes
+    = saved.is_settled ? to_snapshot_bytes(*saved.state) : shared_bytes{};
   {
     std::lock_guard lock{mutex_};
     if (enabled_ && saved.number > states_)
@@ -225,7 +228,7 @@ void distributed_snapshot::save_node(saved_node saved) {
       return abandon(saved.number);
     if (!state_ || state_->number != saved.number)
       return;
-    state_->nodes[static_cast<size_t>(saved.id)] = std::move(saved.state);
+    state_->nodes[static_cast<size_t>(saved.id)] = std::move(bytes);
     state_->views[static_cast<size_t>(saved.id)] = saved.view;
     --state_->nodes_missing;
     if (saved.computes)
@@ -302,7 +305,7 @@ void distributed_snapshot::save_head_actor(const char* name, Head& actor_state,
     return abandon(actor_state.gate.number());
   }
   try {
-    state_writer own;
+    snapshot_writer own;
     own.enter(name);
     int64_t elapsed = 0;
     if constexpr (std::is_same_v<Head, evaluator_state>) {
@@ -427,7 +430,7 @@ distributed_snapshot::translate_snapshot(partial_snapshot snapshot) {
                      *own.crash_at});
   // Write the global state with the fields that `sim_snapshotter` uses, so that
   // `resumed_run` can read the snapshots of either clock.
-  state_writer run;
+  snapshot_writer run;
   visit_value(run, "now", now);
   visit_due(run, system_, due);
   // Link state is not saved, so links resample their delays.
@@ -446,7 +449,7 @@ distributed_snapshot::translate_snapshot(partial_snapshot snapshot) {
     result.number = snapshot.number;
     result.elapsed = snapshot.time;
   }
-  result.run = to_safetensors(contents);
+  result.run = to_snapshot_bytes(contents);
   result.nodes = std::move(snapshot.nodes);
   return result;
 }

@@ -107,7 +107,7 @@ private:
     /// Remote in-edges that have delivered their marker.
     std::set<edge> drained;
     /// Serialized state by node id; empty until the node has saved it.
-    std::vector<std::string> nodes;
+    std::vector<shared_bytes> nodes;
     size_t nodes_missing = 0;
     std::vector<node_id> computing;
     /// The membership view that each node saved, and the view that the

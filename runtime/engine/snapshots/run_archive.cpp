@@ -12,8 +12,7 @@
 #include "messages/base/errors.hpp"
 #include "models/tensor/state_values.hpp"
 #include "runtime/engine/snapshots/observation_log.hpp"
-
-#include <ATen/ops/from_blob.h>
+#include "runtime/engine/snapshots/snapshot_storage.hpp"
 
 #include <fmt/format.h>
 
@@ -53,10 +52,8 @@ tensor_file to_tensor_file(const run_snapshot& snapshot) {
   auto add_integer = [&](std::string_view name, auto value) {
     visit_value(writer, name, value);
   };
-  // The states can be as large as the memory allows, so they are not copied.
-  auto add_state = [&](std::string_view name, const std::string& bytes) {
-    auto view = at::from_blob(const_cast<char*>(bytes.data()),
-                              {std::ssize(bytes)}, at::kByte);
+  auto add_state = [&](std::string_view name, const shared_bytes& bytes) {
+    auto view = byte_vector(bytes);
     writer.tensor(name, view);
   };
   add_integer("position", snapshot.position);
@@ -88,10 +85,18 @@ tensor_file to_tensor_file(const run_snapshot& snapshot) {
 run_snapshot to_run_snapshot(tensor_file contents, const std::string& origin) {
   run_snapshot result;
   state_reader reader{std::move(contents), origin};
+  auto read_state = [&](std::string_view name) {
+    at::Tensor bytes;
+    reader.tensor(name, bytes);
+    if (!bytes.defined() || bytes.scalar_type() != at::kByte)
+      throw input_error(
+        fmt::format("{}: snapshot field '{}' has no bytes", origin, name));
+    return share_bytes(bytes);
+  };
   visit_value(reader, "position", result.position);
   visit_value(reader, "number", result.number);
   visit_value(reader, "elapsed", result.elapsed);
-  reader.bytes("run", result.run);
+  result.run = read_state("run");
   constexpr int64_t nodes_max = 3'000'000; // clients, sites and servers
   int64_t size = 0;
   std::vector<int64_t> saved;
@@ -102,8 +107,8 @@ run_snapshot to_run_snapshot(tensor_file contents, const std::string& origin) {
     throw input_error(origin + ": snapshot field 'nodes' is out of range");
   result.nodes.resize(static_cast<size_t>(size));
   for (auto id : saved)
-    reader.bytes(fmt::format("nodes.{}", id),
-                 result.nodes[static_cast<size_t>(id)]);
+    result.nodes[static_cast<size_t>(id)]
+      = read_state(fmt::format("nodes.{}", id));
   visit_list(
     reader, "processes", result.processes, {},
     [&](const std::string& name, run_snapshot::process_state& process) {
@@ -111,7 +116,7 @@ run_snapshot to_run_snapshot(tensor_file contents, const std::string& origin) {
       visit_value(reader, "process", process.process);
       visit_value(reader, "position", process.position);
       visit_value(reader, "time", process.time);
-      reader.bytes("run", process.run);
+      process.run = read_state("run");
       reader.leave();
     });
   reader.integers("views", result.views);
@@ -155,7 +160,8 @@ void visit_head(state_visitor& visitor, caf::actor_system& system,
 
 state_reader reader_of_run(const run_snapshot& state) {
   auto name = name_of(state, "the global state");
-  return {from_safetensors(state.run, name), name, at::kCPU};
+  return {from_safetensors(state.run, name, allocate_snapshot_bytes), name,
+          at::kCPU};
 }
 
 std::vector<due_delivery> deliveries_of(const run_snapshot& state,

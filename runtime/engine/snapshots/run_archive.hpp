@@ -27,7 +27,7 @@ struct membership_record;
 
 /// Converts a snapshot to the form in which it is sent to another process or
 /// stored as a file. Omits `observed`, the results so far, which the recording
-/// holds. The tensors refer to the bytes of `snapshot` and must not outlive it.
+/// holds. The tensors share the bytes of `snapshot`.
 tensor_file to_tensor_file(const run_snapshot& snapshot);
 
 /// The inverse of `to_tensor_file`.

@@ -12,6 +12,7 @@
 #include "actors/node/actor_object.hpp"
 #include "models/io/state_archive.hpp"
 #include "models/tensor/state_values.hpp"
+#include "runtime/engine/snapshots/snapshot_storage.hpp"
 
 #include <caf/send.hpp>
 
@@ -108,7 +109,7 @@ sim_snapshotter::capture(observation_log& observed) {
   // nodes.
   run_snapshot result;
   result.nodes.resize(static_cast<size_t>(actors_.nodes->size()));
-  state_writer run;
+  snapshot_writer run;
   auto now = clock_.now().time_since_epoch();
   visit_value(run, "now", now);
   visit_due(run, system_, *due);
@@ -116,15 +117,15 @@ sim_snapshotter::capture(observation_log& observed) {
   visit_head(run, system_, coordinator_of(actors_), evaluator_of(actors_),
              actors_.membership ? &membership_of(actors_) : nullptr,
              result.nodes.size());
-  result.run = to_safetensors(run.contents());
+  result.run = to_snapshot_bytes(run.contents());
   state_writer measured;
   observed.visit_state(measured, system_);
   result.observed.push_back(to_safetensors(measured.contents()));
   for (auto& saved : nodes_of(actors_)) {
-    state_writer writer;
+    snapshot_writer writer;
     saved.visit_state(writer);
     result.nodes[static_cast<size_t>(saved.id())]
-      = to_safetensors(writer.contents());
+      = to_snapshot_bytes(writer.contents());
   }
   observed.clear();
   return result;

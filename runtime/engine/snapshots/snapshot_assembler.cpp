@@ -10,6 +10,7 @@
 
 #include "models/io/safetensors.hpp"
 #include "runtime/engine/snapshots/run_archive.hpp"
+#include "runtime/engine/snapshots/snapshot_storage.hpp"
 
 #include <algorithm>
 #include <iterator>
@@ -21,15 +22,16 @@ namespace {
 
 /// Negates the event numbers in a serialized state, to tell them from those of
 /// the resumed process's new recording.
-std::string with_negated_causes(const std::string& bytes) {
+shared_bytes with_negated_causes(const shared_bytes& bytes) {
   if (bytes == absent_node_state)
     return bytes;
-  auto file = from_safetensors(bytes, "the run snapshot");
+  auto file
+    = from_safetensors(bytes, "the run snapshot", allocate_snapshot_bytes);
   for (auto& tensor : file.tensors)
     if (tensor.name == "pending.cause"
         || (tensor.name.starts_with("due.") && tensor.name.ends_with(".cause")))
       tensor.value = tensor.value.neg();
-  return to_safetensors(file);
+  return to_snapshot_bytes(file);
 }
 
 bool is_reachable_in(const run_snapshot& head, node_id id) {
@@ -45,7 +47,8 @@ std::string serialize_share(const run_snapshot& share) {
 
 run_snapshot deserialize_share(const std::string& bytes) {
   constexpr auto origin = "a process's share of a run snapshot";
-  return to_run_snapshot(from_safetensors(bytes, origin), origin);
+  return to_run_snapshot(
+    from_safetensors(bytes, origin, allocate_snapshot_bytes), origin);
 }
 
 run_snapshot share_to_resume(const run_snapshot& whole,

@@ -52,7 +52,7 @@ node_id source_in(const at::Tensor& stamp) {
 
 /// Translates the event numbers and times in a node's state to those of the
 /// merged recording.
-std::string remap_node_state(const std::string& bytes, node_id id,
+std::string remap_node_state(std::string_view bytes, node_id id,
                              const part_mapping& mapping) {
   auto file
     = from_safetensors(bytes, fmt::format("the snapshot of node {}", id));

@@ -10,6 +10,7 @@
 #include "messages/base/errors.hpp"
 #include "models/io/safetensors.hpp"
 #include "runtime/engine/snapshots/run_archive.hpp"
+#include "runtime/engine/snapshots/snapshot_storage.hpp"
 #include "runtime/os/standard_streams.hpp"
 #include "runtime/recording/format/query.hpp"
 #include "runtime/recording/format/stored_snapshot.hpp"
@@ -43,7 +44,7 @@ struct snapshot_reference {
 snapshot_reference reference_to(const run_snapshot& snapshot) {
   snapshot_reference result;
   std::vector<uint64_t> digests;
-  auto add = [&](const std::string& state) {
+  auto add = [&](std::string_view state) {
     digests.push_back(checksum(std::as_bytes(std::span{state})));
     result.bytes += state.size();
   };
@@ -156,7 +157,7 @@ std::optional<run_snapshot> read_latest_snapshot(recording_file& file,
     return std::nullopt;
   return unless_corrupt(path, [&] {
     auto result
-      = to_run_snapshot(read_safetensors(path, checksums::required), path);
+      = to_run_snapshot(read_safetensors(path, allocate_snapshot_bytes), path);
     if (result.nodes.size() != file.nodes().size()
         || reference_to(result).digest != digest)
       throw data_error("the states do not match their reference");

@@ -76,6 +76,7 @@ copied_prefix copy_recording_prefix(recording_file& original, int64_t last,
       snapshot.sequence, node, snapshot.step, snapshot.position, snapshot.kind,
       snapshot.content, bytes_of(snapshot.bytes)});
     auto is_reference = snapshot.kind == run_state_kind::reference;
+    result.has_reference |= is_reference;
     if (is_reference || snapshot.content == run_state_encoding) {
       auto size = is_reference ? referenced_bytes(snapshot.bytes)
                                : snapshot.bytes.size();

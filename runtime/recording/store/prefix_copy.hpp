@@ -25,6 +25,8 @@ struct copied_prefix {
   int64_t snapshots_left_out = 0;
   /// Step of the last snapshot of each node.
   std::map<node_id, int64_t> last_steps;
+  /// Whether a run snapshot has gone to the snapshot file.
+  bool has_reference = false;
 };
 
 /// Copies all rows of a recording up to event `last` into an empty recording. A

@@ -83,11 +83,12 @@ void require_free_bytes(const std::filesystem::path& file, size_t bytes) {
 
 /// Replaces the snapshot file of a recording. A failure only prints a warning,
 /// and recording continues.
-void try_to_save(const std::filesystem::path& file,
+void try_to_save(const recorder_options& options,
                  const run_snapshot& snapshot) {
   try {
-    require_free_bytes(file, snapshot.size_bytes());
-    save_latest_snapshot(file, snapshot);
+    require_free_bytes(options.file,
+                       snapshot.size_bytes() + options.weights_bytes);
+    save_latest_snapshot(options.file, snapshot);
   } catch (const error& e) {
     print_diagnostic("warning: skipped a run snapshot: {}\n", e.what());
   }
@@ -114,6 +115,12 @@ recorder::recorder(recorder_options options, recording_metadata metadata)
   last_time_ = options_.start_time.value_or(0);
   needs_time_rebase_ = options_.start_time.has_value();
   auto on_real_clock = metadata.meta["clock"] == "real";
+  // The events continue the original's numbers and times even if recording
+  // fails, because a fork compares them with the original.
+  if (options_.original != nullptr) {
+    begun_ = options_.after;
+    first_time_ = virtual_start.count();
+  }
   // A restarted process appends to its earlier file. If that file is gone,
   // "late" tells the merge that the new file lacks the earlier events.
   try {
@@ -145,11 +152,9 @@ void recorder::copy_prefix(bool on_real_clock) {
                                         commit();
                                         require_space(transaction_bytes_max);
                                       });
-  // Continue the numbering, the clocks and the snapshot budget where the
-  // original run was at that event.
+  // Continue the clocks and the snapshot budget where the original run was at
+  // that event.
   created_ -= std::chrono::nanoseconds{copied.last.wall};
-  begun_ = options_.after;
-  first_time_ = virtual_start.count();
   last_time_ = copied.last.time;
   cadence_.resume_from(copied);
   budget_.resume_from(copied);
@@ -410,7 +415,7 @@ void recorder::write(row_list<item> batch) {
     return;
   // The reference row must be committed before the file is replaced.
   commit();
-  try_to_save(options_.file, *latest);
+  try_to_save(options_, *latest);
 }
 
 void recorder::write_nondeterministic_operators() {
@@ -435,6 +440,8 @@ void recorder::write(item& entry) {
 }
 
 void recorder::write(const run_snapshot& snapshot) {
+  if (snapshot.size_bytes() > options_.run_snapshot_bytes_max)
+    budget_.refuse_run_snapshots();
   if (budget_.admit_run_snapshots(snapshot.size_bytes()))
     write_run_snapshot(*writer_, snapshot, budget_.skipped_snapshots());
   else

@@ -57,14 +57,18 @@ struct recorder_options {
   /// For a node process's part of a resumed run: the elapsed time of its first
   /// event, in nanoseconds.
   std::optional<int64_t> start_time{};
-  /// When to take run snapshots, from which a run can resume. Each is a copy of
-  /// the run's state in memory until it is written.
+  /// When to take run snapshots, from which a run can resume.
   run_snapshot_times run_snapshots = run_snapshot_times::regularly;
   /// The expected size of the federated clients' part of a run snapshot.
   size_t client_state_bytes = 0;
   /// The privacy rules, which decide whether the recording may describe a crash
   /// of this process.
   release_policy disclosures{};
+  /// A larger run snapshot goes to the snapshot file even within the budget.
+  /// Unlike that file, the recording needs memory for a snapshot's whole size.
+  size_t run_snapshot_bytes_max = SIZE_MAX;
+  /// The disk space that the snapshot file leaves for the final weights.
+  size_t weights_bytes = 0;
 };
 
 /// Summary of a finished recording.

@@ -31,6 +31,8 @@ bool recording_budget::admit_run_snapshots(size_t bytes) {
 
 void recording_budget::resume_from(const copied_prefix& prefix) {
   admit_run_snapshots(prefix.state_bytes);
+  if (prefix.has_reference)
+    refuse_run_snapshots();
   last_ = prefix.last_steps;
   skipped_snapshots_ = prefix.snapshots_left_out;
 }

@@ -44,6 +44,9 @@ public:
   /// keeps only the latest run snapshot, in a file next to the recording.
   bool admit_run_snapshots(size_t bytes);
 
+  /// Makes `admit_run_snapshots` return false from now on.
+  void refuse_run_snapshots() noexcept { run_snapshots_fit_ = false; }
+
   /// Restores the counters from a copied recording prefix.
   void resume_from(const copied_prefix& prefix);
 

@@ -56,7 +56,7 @@ run_snapshot read_stored_states(recording_file& file, int64_t position) {
 void write_run_snapshot(recording_writer& to, const run_snapshot& snapshot,
                         int64_t left_out) {
   auto add = [&](int64_t position, size_t node, int64_t step, const char* kind,
-                 const std::string& bytes) {
+                 std::string_view bytes) {
     to.add(recording_writer::snapshot_row{
       position, static_cast<node_id>(node), step, snapshot.number, kind,
       std::string{run_state_encoding}, std::as_bytes(std::span{bytes})});
@@ -81,7 +81,7 @@ void write_run_snapshot(recording_writer& to, const run_snapshot& snapshot,
 }
 
 void read_snapshot_rows(recording_file& file, query& ids, run_snapshot& to) {
-  auto state_of = [&](int64_t node) -> std::string& {
+  auto state_of = [&](int64_t node) -> shared_bytes& {
     if (node < 0 || node >= std::ssize(file.nodes()))
       throw data_error(
         fmt::format("{}: corrupt: a run snapshot has the unknown node {}",

@@ -14,6 +14,8 @@ import tempfile
 
 import pytest
 
+from faults.test_recovery import log_of, wait_for
+
 SCENARIO = """
 nodes.count = 6
 data = { name = "synthetic", train = 120, test = 10, height = 10, width = 10 }
@@ -84,13 +86,19 @@ def flags(name, *settings):
     return ["--threads=1", *(f"--set={setting}" for setting in settings)]
 
 
-def peak_bytes(box, *arguments):
-    """Runs the scenario and returns the kernel's record of its peak resident memory."""
-    with box.start("--scenario=s.toml", "--out=out", "--force", "--quiet", *arguments) as run:
+def peak_at_exit(run, code=0):
+    """Waits for a command, and returns the kernel's record of its peak resident memory."""
+    with run:
         output = run.stdout.read()
         _, status, usage = os.wait4(run.pid, 0)
-    assert status == 0, output
+    assert os.waitstatus_to_exitcode(status) == code, output
     return 1024 * usage.ru_maxrss
+
+
+def peak_bytes(box, *arguments):
+    return peak_at_exit(
+        box.start("--scenario=s.toml", "--out=out", "--force", "--quiet", *arguments)
+    )
 
 
 def run_with_memory_limit(box, limit, *arguments):
@@ -230,6 +238,35 @@ def test_models_of_a_cohort_do_not_stay_in_memory(box, name):
     assert 0.3e9 < cohort_estimate(box, *arguments)["memory_bytes"] < 0.8e9
     # The bound leaves room for all uploads, in case a loaded machine delays their eviction.
     assert peak_bytes(box, *arguments) < 1.3e9
+
+
+@pytest.mark.matrix(2)
+@pytest.mark.parametrize("clock", ["virtual", "real"])
+@pytest.mark.peak_memory
+def test_stop_and_resume_of_a_cohort_need_no_memory_for_its_snapshot(box, clock):
+    settings = [*COHORT, "training.rounds=3", "protocol.local_steps=1", f"clock.kind={clock}"]
+    arguments = flags("fedavg", *settings, "link.latency=1s")
+    cohort_estimate(box, *arguments)
+    undisturbed = peak_bytes(box, *arguments)
+    expected = box.weights(node=250)
+    shutil.rmtree(box.path / "out")
+    run = box.start("--scenario=s.toml", "--out=out", *arguments)
+    wait_for(lambda: "finished round 1" in log_of(box), run)
+    run.terminate()
+    stopped = peak_at_exit(run, code=130)
+    snapshot = (box.path / "out/run.caps-snapshot").stat().st_size
+    assert snapshot > 250 * COHORT_VECTOR_BYTES
+    resumed = peak_at_exit(box.start("resume", "out", "--threads=1"))
+    assert "resuming from the run snapshot" in log_of(box)
+    assert max(stopped, resumed) < undisturbed + 0.75 * snapshot
+    for name, found in box.weights(node=250).items():
+        assert found.allclose(expected[name], rtol=0, atol=0 if clock == "virtual" else 1e-5)
+
+
+def test_large_cohort_takes_regular_snapshots(box):
+    arguments = flags("fedavg", *COHORT, "training.rounds=500")
+    cohort_estimate(box, *arguments)
+    assert "snapshots are off" not in box.command("check", "s.toml", *arguments)
 
 
 def test_full_disk_and_threads_do_not_change_a_cohort_s_result(box):
