@@ -191,10 +191,11 @@ exit_code resume_run(const resume_options& options,
   recording_file file{reports.out / recording_name};
   setup.begin("checking the recording");
   auto intact = find_intact_prefix(file);
-  // The run is complete only if its last output was written too.
+  // The run is complete only if its summary was written too. Until then, a
+  // resumed run has that of its stop.
   auto end = intact.ended ? read_run_end(file) : std::nullopt;
   if (end && is_final(end->code) && length_settings.empty()
-      && fs::exists(reports.out / "summary.json")) {
+      && has_final_summary(reports.out)) {
     setup.end();
     return report_already_finished(file, *end, options.json);
   }

@@ -59,8 +59,8 @@ caps_pytest_folder(extensions
   model_functions parts peer_algorithm plugin_crashes
   protocol_model protocols)
 caps_pytest_folder(faults
-  availability counts late_start losses lost_directory offline_clients planned_faults recovery
-  rejoin resume_locks server_faults slow_hosts stops)
+  availability counts endings late_start losses lost_directory offline_clients planned_faults
+  random_signals recovery rejoin resume_locks server_faults slow_hosts stops)
 caps_pytest_folder(generated
   feature_pairs generated)
 caps_pytest_folder(methods
