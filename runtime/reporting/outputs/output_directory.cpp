@@ -128,12 +128,12 @@ void remove_results(const fs::path& folder) {
 }
 
 /// Removes the files of a run that was killed while it prepared `folder`, and
-/// so has nothing to keep or to resume. A run claims metrics.csv first, creates
-/// it right after its recording, and unlists missing files when it exits.
+/// so has nothing to keep or to resume. A run creates metrics.csv right after
+/// its recording. It lists SQLite's journal until it exits in order.
 void remove_unstarted_run(const fs::path& folder) {
   fs::remove(folder / manifest_name += atomic_file::temporary_suffix);
   auto exists = [&](const char* name) { return fs::exists(folder / name); };
-  if (!is_in_manifest(folder, "metrics.csv")
+  if (!is_in_manifest(folder, "run.caps-journal")
       || std::ranges::any_of(
         std::array{"metrics.csv", "edges.csv", "summary.json", backup_name},
         exists))

@@ -149,13 +149,15 @@ def test_a_run_that_was_killed_as_it_started_can_be_started_again(box):
     box.train("s", "training.epochs=1", out="whole")
     out = box.path / "out"
     out.mkdir()
-    for name in "files.txt", "scenario.toml":
-        (out / name).write_bytes((box.path / "whole" / name).read_bytes())
     (out / "run.caps").touch()
+    # A part of a finished run must stay.
+    listed = (box.path / "whole/files.txt").read_text()
+    (out / "files.txt").write_text(listed)
+    assert "is not empty" in box.train("s", "training.epochs=1", code=2)
+    # A run that is killed still lists all the files that it might have written.
+    (out / "files.txt").write_text(listed + "run.caps-journal\n")
     box.train("s", "training.epochs=1")
     assert results(box, "out") == results(box, "whole")
-    (out / "summary.json").unlink()
-    assert "is not empty" in box.train("s", "training.epochs=1", code=2)
 
 
 def test_a_resumed_run_that_was_killed_before_its_summary_is_completed(box):
