@@ -99,31 +99,36 @@ void node_snapshotter::visit_state(state_visitor& visitor) {
 void node_snapshotter::save(int64_t number) {
   // A snapshot can reach a node before its start signal does. It is then
   // dropped, because a restored run would never start that node.
+  auto submit = [this](saved_node node) {
+    if (is_withheld()) // such a node traces no events
+      parts_.environment->events->save_node(std::move(node));
+    else
+      parts_.events.save_node(std::move(node));
+  };
   saved_node result{parts_.id(), number,
                     is_settled() && !parts_.status.is_idle()};
   try {
-    if (result.is_settled) {
-      state_writer writer;
+    state_writer writer;
+    if (result.is_settled)
       visit_state(writer);
-      result.state = to_safetensors(writer.contents());
+    auto state = writer.contents();
+    result.state = &state;
+    if (parts_.status.is_training())
+      result.view = parts_.views.number();
+    // The snapshot must also include the messages in flight from these senders.
+    if (parts_.status.is_training() && !is_withheld()) {
+      result.computes = computation_.is_computing();
+      for (const auto& sender : parts_.config.in_neighbors)
+        result.senders.push_back(sender.id);
     }
+    submit(std::move(result));
   } catch (const std::exception& problem) {
-    result.is_settled = false; // the run continues without this snapshot
+    // The run continues without this snapshot.
     parts_.reporter.warn(
       fmt::format("node {} cannot be saved in a run snapshot: {}", parts_.id(),
                   message_of(problem)));
+    submit({parts_.id(), number, /*is_settled=*/false});
   }
-  if (parts_.status.is_training())
-    result.view = parts_.views.number();
-  if (is_withheld())
-    return parts_.environment->events->save_node(std::move(result));
-  // The snapshot must also include the messages in flight from these senders.
-  if (parts_.status.is_training()) {
-    result.computes = computation_.is_computing();
-    for (const auto& sender : parts_.config.in_neighbors)
-      result.senders.push_back(sender.id);
-  }
-  parts_.events.save_node(std::move(result));
 }
 
 void node_snapshotter::save_and_mark(int64_t number) {

@@ -56,4 +56,5 @@ caps_sources(engine GROUP execution
   snapshots/run_archive.cpp
   snapshots/server_snapshot.cpp
   snapshots/sim_snapshotter.cpp
-  snapshots/snapshot_assembler.cpp)
+  snapshots/snapshot_assembler.cpp
+  snapshots/snapshot_storage.cpp)

@@ -27,7 +27,7 @@ struct membership_record;
 
 /// Converts a snapshot to the form in which it is sent to another process or
 /// stored as a file. Omits `observed`, the results so far, which the recording
-/// holds. The tensors refer to the bytes of `snapshot` and must not outlive it.
+/// holds. The tensors share the bytes of `snapshot`.
 tensor_file to_tensor_file(const run_snapshot& snapshot);
 
 /// The inverse of `to_tensor_file`.
@@ -106,7 +106,7 @@ void replay_observations(const run_snapshot& state, caf::actor_system& system,
 void restore(node& restored, const run_snapshot& state);
 
 /// Returns the step count in a serialized node state; 0 for an absent node.
-int64_t step_in(const std::string& state);
+int64_t step_in(std::string_view state);
 
 /// Throws `input_error` unless the snapshot has `nodes` nodes.
 void check_nodes(const run_snapshot& state, size_t nodes);
