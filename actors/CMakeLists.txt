@@ -122,6 +122,7 @@ caps_sources(actors GROUP coordination
   coordination/coordinator.cpp
   coordination/host.cpp
   coordination/hub.cpp
+  evaluation/earlier_models.cpp
   evaluation/early_stopping.cpp
   evaluation/evaluation_queue.cpp
   evaluation/evaluator.cpp

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "actors/evaluation/earlier_models.hpp"
 #include "actors/evaluation/early_stopping.hpp"
 #include "actors/evaluation/model_scorer.hpp"
 #include "actors/evaluation/restart_history.hpp"
@@ -14,6 +15,7 @@ struct evaluator_parts {
   model_scorer scorer;
   early_stopping stopping;
   restart_history restarts;
+  earlier_models earlier;
   /// With `config.may_lose_nodes`: the last scored model of each node. A run
   /// saves it if it has to end without that node's final model.
   std::map<node_id, evaluation_report> scored_models;
@@ -50,6 +52,7 @@ protected:
   model_scorer& scorer() const { return parts_->scorer; }
   early_stopping& stopping() const { return parts_->stopping; }
   const restart_history& restarts() const { return parts_->restarts; }
+  const earlier_models& earlier() const { return parts_->earlier; }
   void notify(const run_event& event) const {
     config().observer->notify(event);
   }

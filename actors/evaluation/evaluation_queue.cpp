@@ -81,6 +81,10 @@ void evaluation_queue::when_handled(F f) {
 void evaluation_queue::add(evaluation_report report) {
   if (is_flushed_)
     return; // from an abandoned node
+  if (report.position == earlier_models::position) {
+    last_models_.add(report, *training_);
+    return caf::anon_send(evaluator_, std::move(report));
+  }
   if (report.final) {
     save(report);
     auto ahead = sent_ahead_.extract(report.stamp.source);

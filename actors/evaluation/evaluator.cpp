@@ -41,6 +41,7 @@ void evaluator_state::visit_state(state_visitor& visitor,
   servers.visit_state(visitor, system);
   visitor.leave();
   parts.restarts.visit_state(visitor, system);
+  parts.earlier.visit_state(visitor, system);
   decltype(parts.scored_models) none;
   visit_map(visitor, "scored_models",
             parts.config.omits_scored_models ? none : parts.scored_models,
@@ -57,6 +58,8 @@ cut_collector& evaluator_state::cuts() {
 }
 
 void evaluator_state::take(evaluation_report report) {
+  if (report.position == earlier_models::position)
+    return parts.earlier.add(report);
   if (!report.privacy_events.empty())
     parts.config.observer->notify(
       privacy_spent{report.stamp.source, report.privacy_events, report.final});

@@ -17,10 +17,18 @@ model_assembler::add(const evaluation_report& report,
   if (!report.has_model())
     return result;
   auto source = report.stamp.source;
-  if (std::ranges::contains(training.servers, source, &server_slice::server)) {
+  auto is_server
+    = std::ranges::contains(training.servers, source, &server_slice::server);
+  if (report.position == earlier_models::position) {
+    if (is_server)
+      earlier_slices_.add(report);
+    return result;
+  }
+  if (is_server) {
     slices_[source] = report;
     if (slices_.size() < training.servers.size())
       return result;
+    earlier_slices_.rewind(slices_);
     server_model_ = join_slices(std::exchange(slices_, {}));
     result.push_back(*server_model_);
   } else if (report.weights.empty()) {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "actors/evaluation/earlier_models.hpp"
 #include "actors/node/node_config.hpp"
 #include "messages/types.hpp"
 
@@ -24,6 +25,7 @@ private:
   std::map<node_id, evaluation_report> slices_;
   std::map<node_id, evaluation_report> private_parts_;
   std::optional<evaluation_report> server_model_;
+  earlier_models earlier_slices_;
 };
 
 } // namespace caps

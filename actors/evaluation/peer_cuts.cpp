@@ -11,6 +11,7 @@
 #include "actors/node/payload_tensor.hpp"
 #include "actors/node/serialized_state.hpp"
 #include "actors/observation/row_state.hpp"
+#include "models/io/state_archive.hpp"
 #include "models/rules/distance.hpp"
 #include "models/tensor/state_values.hpp"
 #include "models/training/model_parts.hpp"
@@ -82,6 +83,9 @@ void peer_cuts::add(evaluation_report report) {
   // Keep a finished node's model, because it is part of all later cuts.
   if (report.final) {
     auto& last = ended_[id] = {row, std::nullopt, report.edges};
+    if (has_model && is_joined)
+      last.omitted_steps
+        = row.step - static_cast<int64_t>(report.stamp.version);
     // Exclude a node that has left from later averages.
     if (has_model && !offline_.contains(id))
       last.last = {report.weights, report.buffers};
@@ -122,12 +126,12 @@ void peer_cuts::close_complete_positions() {
 void peer_cuts::close(int64_t position, position_record& record) {
   if (config().times.has_interval())
     repeat_final_rows(position, record);
+  if (config().result.is_joined())
+    return close_joined(position, record);
   auto nodes = record.parameters;
   for (const auto& [id, ended] : ended_)
     if (ended.row.position < position && ended.last)
       nodes.emplace(id, *ended.last);
-  if (config().result.is_joined())
-    return close_joined(position, record, std::move(nodes));
   // Compute the columns that need all models, and add them to every row.
   std::optional<double> disagreement;
   metric_set mean_model;
@@ -272,21 +276,22 @@ void peer_cuts::report_edges(const position_record& record,
 
 // -- a model in parts ---------------------------------------------------------
 
-void peer_cuts::close_joined(int64_t position, position_record& record,
-                             std::map<node_id, vectors> nodes) {
-  std::erase_if(
-    nodes, [&](const auto& entry) { return has_left(entry.first, position); });
+void peer_cuts::close_joined(int64_t position, position_record& record) {
+  std::map<node_id, evaluation_report> reports;
+  for (const auto& [id, model] : record.parameters)
+    if (!has_left(id, position))
+      reports[id] = final_report(record, id);
+  for (const auto& [id, ended] : ended_)
+    if (ended.row.position < position && ended.last)
+      reports[id] = last_model_of(id);
   // A cut may lack a part, as when it has only the last row of a node that has
   // ended between two evaluations. Its rows then have no scores.
   metrics_row scores;
   auto joined = record.parameters.empty()
                   ? std::nullopt
-                  : join(nodes, scores.consensus_distance);
+                  : join(std::move(reports), scores.consensus_distance);
   if (joined) {
     joined->position = position;
-    for (const auto& [id, row] : record.rows)
-      joined->stamp.step = std::max(joined->stamp.step, row.step);
-    joined->stamp.version = static_cast<uint64_t>(joined->stamp.step);
     auto scored = scorer().score(*joined);
     notify_scored(*joined, scored);
     scores.validation = std::move(scored.validation);
@@ -309,39 +314,66 @@ void peer_cuts::close_joined(int64_t position, position_record& record,
   }
 }
 
+evaluation_report peer_cuts::last_model_of(node_id id) const {
+  const auto& ended = ended_.at(id);
+  evaluation_report result;
+  result.stamp.step = ended.row.step;
+  result.stamp.version
+    = static_cast<uint64_t>(ended.row.step - ended.omitted_steps);
+  result.weights = ended.last->weights;
+  result.buffers = ended.last->buffers;
+  return result;
+}
+
 std::optional<evaluation_report>
-peer_cuts::join(const std::map<node_id, vectors>& nodes,
+peer_cuts::join(std::map<node_id, evaluation_report> reports,
                 std::optional<double>& distance) const {
   const auto& model = config().model->describe();
-  std::map<int64_t, preset_weights> models;
-  for (const auto& [id, own] : nodes)
-    models[id] = {to_tensor(own.weights).cpu(), to_tensor(own.buffers).cpu()};
-  if (find_lost_part(model.parts, [&](auto id) { return models.contains(id); }))
-    return std::nullopt;
-  auto joined = join_parts(model, models);
-  distance = distance_among_owners(model, models, joined.weights);
   evaluation_report result;
   result.stamp.source = no_node;
+  for (const auto& [id, own] : reports)
+    result.stamp.step = std::max(result.stamp.step, own.stamp.step);
+  std::erase_if(reports, [&](const auto& entry) {
+    return !owns_any_part(model, entry.first);
+  });
+  auto is_one_step = earlier().rewind(reports);
+  std::map<int64_t, preset_weights> models;
+  for (const auto& [id, own] : reports) {
+    models[id] = {to_tensor(own.weights).cpu(), to_tensor(own.buffers).cpu()};
+    result.stamp.version = std::max(result.stamp.version, own.stamp.version);
+  }
+  if (find_lost_part(model.parts, [&](auto id) { return models.contains(id); }))
+    return std::nullopt;
+  // A protocol may keep a tied weight equal only at the end of each step.
+  if (result.stamp.version > 0 && (is_one_step || !config().is_synchronous()))
+    if (auto problem = find_broken_tie(model, models, config().shard_sizes,
+                                       config().train->loading().is_aligned))
+      scorer().fail(error_code::fault, *problem);
+  if (!is_one_step && is_flushed_ && config().is_synchronous()
+      && config().times.has_duration())
+    notify(node_event{{},
+                      config().times.duration.count(),
+                      "the parts of the joined model are more than one step "
+                      "apart, so it has the latest of each; if the protocol "
+                      "intends that, declare asynchronous = True",
+                      event_severity::warning});
+  auto joined = join_parts(model, models);
+  distance = distance_among_owners(model, models, joined.weights);
   result.weights = to_payload(joined.weights);
   result.buffers = to_payload(joined.buffers);
   return result;
 }
 
 void peer_cuts::report_final_joined() {
-  std::map<node_id, vectors> nodes;
-  int64_t step = 0;
+  std::map<node_id, evaluation_report> reports;
   for (const auto& [id, ended] : ended_)
-    if (ended.last) {
-      nodes[id] = *ended.last;
-      step = std::max(step, ended.row.step);
-    }
+    if (ended.last)
+      reports[id] = last_model_of(id);
   std::optional<double> unused;
-  auto joined = join(nodes, unused);
+  auto joined = join(std::move(reports), unused);
   if (!joined)
     return check_owners();
   joined->final = true;
-  joined->stamp.step = step;
-  joined->stamp.version = static_cast<uint64_t>(step);
   notify(*joined);
 }
 
@@ -468,6 +500,7 @@ void peer_cuts::visit_state(state_visitor& visitor, caf::actor_system& system) {
     if (has_model)
       visit_vectors(*ended.last);
     visit_edges(ended.edges);
+    visit_unless_zero(visitor, "omitted_steps", ended.omitted_steps);
   });
   visit_value(visitor, "reported", reported_);
   visit_value(visitor, "living_at", live_count_by_position_);

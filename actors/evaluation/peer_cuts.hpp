@@ -60,6 +60,8 @@ private:
     /// Final model; empty if the node crashed or left.
     std::optional<vectors> last;
     std::vector<edge_record> edges;
+    /// The steps of `row` that `last` lacks; only for a model in parts.
+    int64_t omitted_steps = 0;
   };
 
   /// The reports received so far for one communication round.
@@ -92,13 +94,15 @@ private:
   /// parameters.
   void close(int64_t position, position_record& record);
   /// Like `close`, for a model in parts.
-  /// @param nodes the models in `record`, and those that were final before
-  void close_joined(int64_t position, position_record& record,
-                    std::map<node_id, vectors> nodes);
-  /// Returns the joined model of `nodes`, and sets `distance` to their
-  /// consensus distance. Returns `nullopt` if they lack a part.
-  std::optional<evaluation_report> join(const std::map<node_id, vectors>& nodes,
-                                        std::optional<double>& distance) const;
+  void close_joined(int64_t position, position_record& record);
+  /// Returns the final model of a node that has ended with one.
+  evaluation_report last_model_of(node_id id) const;
+  /// Returns the joined model of `reports`, and sets `distance` to their
+  /// consensus distance. Returns `nullopt` if they lack a part. Fails the run
+  /// if the copies of a tied weight differ.
+  std::optional<evaluation_report>
+  join(std::map<node_id, evaluation_report> reports,
+       std::optional<double>& distance) const;
   /// Reports the joined model of the nodes that have finished as the final one.
   void report_final_joined();
   /// Fails the run if all owners of a part have ended without a model.

@@ -233,6 +233,7 @@ void server_cuts::add_slice(const evaluation_report& report) {
   entry[report.stamp.source] = report;
   if (entry.size() < config().servers.size())
     return;
+  earlier().rewind(entry);
   auto whole = join_slices(entry);
   slices_.erase(position);
   if (config().times.has_interval()) // some server has skipped the earlier cuts

@@ -64,7 +64,8 @@ void membership_state::expire(const membership_timer& timer) {
       caf::anon_send(handle_of(id), resume_node{});
       return;
     case membership_timer::action::detect_pause:
-      if (pause != paused.end() && pause->second == timer.number)
+      if (pause != paused.end() && pause->second == timer.number
+          && !is_irreplaceable(id))
         evict_unresponsive(id, timer.delay);
       return;
     case membership_timer::action::heal_partition:
@@ -92,6 +93,10 @@ void membership_state::expire(const membership_timer& timer) {
         return;
       if (config.is_transferring
           && std::ranges::any_of(awaited, config.is_transferring))
+        return schedule(timer);
+      if (std::ranges::any_of(awaited, [this](node_id silent) {
+            return paused.contains(silent) && is_irreplaceable(silent);
+          }))
         return schedule(timer);
       for (auto silent : std::exchange(awaited, {}))
         evict_unresponsive(silent, timer.delay);
@@ -610,9 +615,25 @@ bool membership_state::check_parts() {
     return status == member_status::member || status == member_status::finished;
   };
   auto loss = find_lost_part(config.rules->parts, has_part);
+  if (!loss && config.rules->is_aligned && any_offline())
+    loss = "a node is lost and cannot rejoin, because with Task.aligned it "
+           "would draw other rows than the rest";
   if (loss)
     fail(no_node, *loss);
   return !loss;
+}
+
+bool membership_state::is_irreplaceable(node_id id) const {
+  auto can_replace = [&](int64_t other) {
+    return other != id
+           && (status_of(other) == member_status::member
+               || status_of(other) == member_status::finished);
+  };
+  return config.rules->is_aligned
+         || std::ranges::any_of(config.rules->parts, [&](const auto& part) {
+              return std::ranges::contains(part.owners, id)
+                     && std::ranges::none_of(part.owners, can_replace);
+            });
 }
 
 /// Terminates offline nodes once all others have finished.

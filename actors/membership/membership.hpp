@@ -38,6 +38,8 @@ struct membership_rules {
   int64_t min_nodes = 1;
   /// Whether rejoining nodes restore their own saved state.
   bool restore_own_state = false;
+  /// Whether all nodes draw the same rows, so that none can rejoin.
+  bool is_aligned = false;
   /// Each needs a live owner, from which a joining owner copies it.
   std::vector<model_part> parts{};
 };
@@ -177,6 +179,8 @@ struct membership_state : membership_record {
   bool check_min_nodes();
   /// Whether every part of the model has an owner; fails the run otherwise.
   bool check_parts();
+  /// Whether the others must wait for a paused node, instead of evicting it.
+  bool is_irreplaceable(node_id id) const;
   /// Whether any node may still rejoin.
   bool any_offline() const;
   void fail(node_id id, const std::string& text,

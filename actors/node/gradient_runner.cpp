@@ -42,6 +42,17 @@ void visit_data_digest(state_visitor& visitor, const dataset& data,
       id));
 }
 
+/// Draws the seed with which a Python task reads the batch that `batches` has
+/// just formed. Aligned nodes share it, so that their random transforms agree.
+uint64_t next_reading_seed(const node_environment& environment,
+                           const sampler& batches, random_stream& own) {
+  if (!environment.train->loading().is_aligned)
+    return own.next();
+  return derive_seed(environment.seed, no_node,
+                     fmt::format("aligned batch {} {}", batches.epochs(),
+                                 batches.step_in_epoch()));
+}
+
 } // namespace
 
 gradient_runner::gradient_runner(
@@ -179,7 +190,8 @@ void gradient_runner::draw_batches(std::vector<mini_batch>& batches,
     auto samples = sampler_->next();
     next.samples.assign(samples.begin(), samples.end());
     next.augmentation_seed = dropout_stream_.next();
-    next.dropout_seed = dropout_stream_.next();
+    next.dropout_seed
+      = next_reading_seed(*environment_, *sampler_, dropout_stream_);
     next.node = id_;
     if (auto ahead = environment_->train->loading().lookahead; ahead > 0)
       next.upcoming = look_ahead(ahead);
@@ -195,7 +207,8 @@ const std::vector<upcoming_batch>& gradient_runner::look_ahead(int64_t count) {
   while (std::ssize(drawn) < count) {
     auto samples = batches.next();
     seeds.next(); // the augmentation seed
-    drawn.push_back({{samples.begin(), samples.end()}, seeds.next()});
+    drawn.push_back({{samples.begin(), samples.end()},
+                     next_reading_seed(*environment_, batches, seeds)});
   }
   return drawn;
 }

@@ -15,6 +15,7 @@
 
 #include <algorithm>
 #include <string_view>
+#include <utility>
 
 namespace caps {
 
@@ -113,6 +114,7 @@ reported_model model_selector::model_to_keep() {
 
 void model_selector::reset() {
   kept_.reset();
+  earlier_.reset();
   if (!training_.idles() && keeps_model())
     kept_ = model_to_keep();
 }
@@ -135,8 +137,17 @@ void model_selector::count_step() {
     if (kept_ && length > 1 && step / length == kept_->step / length)
       return;
   }
+  if (environment_.keeps_earlier_models() && kept_ && kept_->step < step)
+    earlier_ = std::move(kept_);
   kept_ = model_to_keep();
   kept_->step = step;
+}
+
+std::optional<reported_model> model_selector::earlier_model() const {
+  if (!earlier_ || !earlier_->weights.defined())
+    return std::nullopt;
+  training_.fetch(earlier_->weights);
+  return earlier_;
 }
 
 reported_model model_selector::select(bool is_by_time) {
@@ -169,23 +180,31 @@ void model_selector::visit_state(state_visitor& visitor) {
   // model. `reset` then recreates it.
   auto is_restoring = is_state_reader(visitor);
   training_.fetch(training_.stored_weights().handle());
-  if (kept_)
-    training_.fetch(kept_->weights);
+  for (const auto& model : {kept_, earlier_})
+    if (model)
+      training_.fetch(model->weights);
   if (is_restoring)
     reset();
-  else if (!kept_ || !keeps_model()
-           || (!training_.idles() && are_equal_models(*kept_, model_to_keep())))
-    return;
-  visit_added(visitor, "last_round", [&] {
-    if (is_restoring) { // the reader compares the shapes with these
-      kept_ = current_model();
-      kept_->weights = training_.stored_weights().handle();
+  if (is_restoring
+      || (kept_ && keeps_model()
+          && (training_.idles() || !are_equal_models(*kept_, model_to_keep()))))
+    visit_model(visitor, "last_round", kept_);
+  if (is_restoring || earlier_)
+    visit_model(visitor, "earlier_round", earlier_);
+}
+
+void model_selector::visit_model(state_visitor& visitor, std::string_view name,
+                                 std::optional<reported_model>& model) {
+  visit_added(visitor, name, [&] {
+    if (is_state_reader(visitor)) { // it compares the shapes with these
+      model = current_model();
+      model->weights = training_.stored_weights().handle();
     }
-    visit_value(visitor, "weights", kept_->weights);
-    visit_value(visitor, "buffers", kept_->buffers);
-    visit_value(visitor, "local", kept_->local);
-    visit_value(visitor, "step", kept_->step);
-    if (!kept_->buffers.defined() || !kept_->local.defined())
+    visit_value(visitor, "weights", model->weights);
+    visit_value(visitor, "buffers", model->buffers);
+    visit_value(visitor, "local", model->local);
+    visit_value(visitor, "step", model->step);
+    if (!model->buffers.defined() || !model->local.defined())
       throw input_error("invalid snapshot: a round's model has no buffers");
   });
 }

@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <string_view>
 
 namespace caps {
 
@@ -55,6 +56,10 @@ public:
   /// @throws error if the protocol reports a tensor of the wrong shape or dtype
   reported_model select(bool is_by_time);
 
+  /// Returns the model of the round before the last complete one, if a cut by
+  /// time may need it; see `earlier_models`.
+  std::optional<reported_model> earlier_model() const;
+
   /// Returns the node's current vectors, without asking the protocol.
   reported_model own_model() const;
 
@@ -75,6 +80,8 @@ private:
   /// Substitutes the protocol's `reported_weights` and `reported_buffers`.
   reported_model with_reported_tensors(reported_model model);
   reported_model model_to_keep();
+  void visit_model(state_visitor& visitor, std::string_view name,
+                   std::optional<reported_model>& model);
 
   const node_environment& environment_;
   const node_config& config_;
@@ -84,6 +91,7 @@ private:
   bool has_outer_model_;
   bool is_synchronous_;
   std::optional<reported_model> kept_;
+  std::optional<reported_model> earlier_;
 };
 
 } // namespace caps

@@ -38,6 +38,11 @@ bool training_config::is_synchronous() const {
          && !protocol->has_asynchronous_peers();
 }
 
+bool training_config::keeps_earlier_models() const {
+  return times.is_enabled() && model != nullptr && is_synchronous()
+         && (servers.size() > 1 || !describe_model().parts.empty());
+}
+
 node_config complete(node_config config, const node_environment& environment) {
   if (config.part.numel == 0)
     config.part = {0, environment.layout().numel()};

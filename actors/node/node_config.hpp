@@ -178,6 +178,10 @@ struct training_config : training_length {
   /// `communication.mode` declare.
   bool is_synchronous() const;
 
+  /// Whether a cut by time joins one model from the pieces of several
+  /// synchronous nodes; see `earlier_models`.
+  bool keeps_earlier_models() const;
+
   /// The shape of `train`. Without it, there are no classes and no tokens.
   data_shape train_shape() const {
     return train ? train->shape() : data_shape{};

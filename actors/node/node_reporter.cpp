@@ -11,6 +11,7 @@
 
 #include "actors/node/node_reporter.hpp"
 
+#include "actors/evaluation/earlier_models.hpp"
 #include "actors/node/payload_tensor.hpp"
 #include "actors/node/privacy_budget.hpp"
 #include "messages/base/errors.hpp"
@@ -29,6 +30,16 @@
 #include <utility>
 
 namespace caps {
+
+namespace {
+
+tensor_payload all_buffers_of(const reported_model& model) {
+  return to_payload(model.local.numel() > 0
+                      ? at::cat({model.buffers, model.local})
+                      : model.buffers);
+}
+
+} // namespace
 
 node_reporter::node_reporter(const node_environment& environment,
                              const node_config& config,
@@ -84,8 +95,10 @@ evaluation_report node_reporter::current_model() {
 void node_reporter::send_model(bool is_last) {
   auto report = current_model();
   report.final = is_last;
-  if (is_last && report.has_model())
+  if (is_last && report.has_model()) {
     sent_version_ = model_version();
+    send_earlier_model(evaluation_queue_, report);
+  }
   caf::anon_send(coordinator_, std::move(report));
 }
 
@@ -142,9 +155,23 @@ void node_reporter::add_model(trigger when, evaluation_report& report) {
     if (!uses_server_model && !lacks_model)
       report.weights = to_payload(own.read());
   }
-  report.buffers
-    = to_payload(model.local.numel() > 0 ? at::cat({model.buffers, model.local})
-                                         : model.buffers);
+  report.buffers = all_buffers_of(model);
+}
+
+void node_reporter::send_earlier_model(const caf::actor& to,
+                                       const evaluation_report& report) {
+  auto model = report.weights.empty() ? std::nullopt : models_.earlier_model();
+  if (!model)
+    return;
+  evaluation_report earlier;
+  earlier.stamp = {config_.id, model->step, 0, 0};
+  earlier.stamp.version = static_cast<uint64_t>(model->step);
+  earlier.weights = to_payload(model->weights);
+  earlier.buffers = all_buffers_of(*model);
+  earlier = disclosures_.release(std::move(earlier));
+  earlier.position = earlier_models::position;
+  if (earlier.has_model())
+    caf::anon_send(to, std::move(earlier));
 }
 
 reported_model node_reporter::select_model(trigger when) {
@@ -269,7 +296,10 @@ void node_reporter::send_results(trigger when, batch_metrics& batches,
   has_reported_spent_budget_ = report.is_budget_spent;
   auto ends_run = when == trigger::stop
                   || (when == trigger::interval && report.is_budget_spent);
-  caf::anon_send(ends_run ? evaluation_queue_ : evaluator_, std::move(report));
+  const auto& to = ends_run ? evaluation_queue_ : evaluator_;
+  if (when == trigger::interval || report.final)
+    send_earlier_model(to, report);
+  caf::anon_send(to, std::move(report));
 }
 
 bool node_reporter::is_round_due(int64_t step) const {

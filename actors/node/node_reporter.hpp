@@ -177,6 +177,9 @@ private:
   void add_privacy_steps(evaluation_report& report, privacy_budget& privacy);
   /// Sets the weights and buffers of a report, if the node has any to report.
   void add_model(trigger when, evaluation_report& report);
+  /// Precedes a released `report` by time; see `earlier_models`.
+  void send_earlier_model(const caf::actor& to,
+                          const evaluation_report& report);
 
   const node_environment& environment_;
   const node_config& config_;

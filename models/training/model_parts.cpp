@@ -21,11 +21,6 @@ bool is_owner(const model_part& part, int64_t node) {
   return std::ranges::binary_search(part.owners, node);
 }
 
-bool owns_any_part(const task_description& model, int64_t node) {
-  return std::ranges::any_of(
-    model.parts, [node](const auto& part) { return is_owner(part, node); });
-}
-
 /// Returns the parameters or buffers among `entries` that are in `part`.
 auto entries_in(const model_part& part, const auto& entries) {
   return entries | std::views::filter([&part](const auto& entry) {
@@ -37,7 +32,43 @@ at::Tensor view_of_entry(const at::Tensor& flat, const auto& entry) {
   return flat.narrow(0, entry.offset, entry.numel);
 }
 
+bool are_replicas(const task_description& model, int64_t a, int64_t b) {
+  return owns_parts_of(model.parts, a, b) && owns_parts_of(model.parts, b, a);
+}
+
+/// Joins the modules' flags and numbers, which end the buffers. Each element
+/// holds three bytes, which may belong to different stages.
+void join_attributes(const task_description& model,
+                     const std::map<int64_t, preset_weights>& nodes,
+                     const at::Tensor& buffers) {
+  auto tail = [&](const at::Tensor& all) {
+    return all.narrow(0, model.layout->attribute_offset(),
+                      model.layout->attribute_numel());
+  };
+  auto initial = tail(model.start.buffers).to(at::kLong);
+  auto joined = initial;
+  for (const auto& [node, own] : nodes | std::views::reverse) {
+    auto is_earlier_replica = [&](const auto& other) {
+      return other.first < node && are_replicas(model, other.first, node);
+    };
+    if (!owns_any_part(model, node)
+        || std::ranges::any_of(nodes, is_earlier_replica))
+      continue;
+    for (int64_t mask : {0xff, 0xff00, 0xff0000}) {
+      auto byte = tail(own.buffers).to(at::kLong).bitwise_and(mask);
+      joined = joined.where(byte.eq(initial.bitwise_and(mask)),
+                            joined.bitwise_and(~mask).bitwise_or(byte));
+    }
+  }
+  tail(buffers).copy_(joined);
+}
+
 } // namespace
+
+bool owns_any_part(const task_description& model, int64_t node) {
+  return std::ranges::any_of(
+    model.parts, [node](const auto& part) { return is_owner(part, node); });
+}
 
 std::optional<std::string>
 find_lost_part(std::span<const model_part> parts,
@@ -81,6 +112,7 @@ preset_weights join_parts(const task_description& model,
       if (owns_any_part(model, node))
         result.buffers
           = own.buffers.where(own.buffers.ne(initial), result.buffers);
+    join_attributes(model, nodes, result.buffers);
   }
   for (const auto& part : model.parts) {
     auto join = [&](at::Tensor preset_weights::* vector, const auto& entry,
@@ -116,6 +148,45 @@ distance_among_owners(const task_description& model,
       ++owners;
     }
   return sum / owners;
+}
+
+std::optional<std::string>
+find_broken_tie(const task_description& model,
+                const std::map<int64_t, preset_weights>& nodes,
+                std::span<const int64_t> samples, bool is_aligned) {
+  // Relative to how far training has moved the parameter, and to its norm.
+  constexpr double change_fraction = 1e-2, norm_fraction = 1e-6;
+  auto has_data = [&](int64_t node) {
+    return node < std::ssize(samples) && samples[static_cast<size_t>(node)] > 0;
+  };
+  auto norm = [](const at::Tensor& x) { return x.norm().item<double>(); };
+  for (const auto& part : model.parts) {
+    auto present = std::ranges::to<std::vector>(
+      part.owners
+      | std::views::filter([&](auto id) { return nodes.contains(id); }));
+    for (auto b : present | std::views::drop(1)) {
+      auto a = present.front();
+      if (are_replicas(model, a, b) && has_data(a) == has_data(b))
+        continue;
+      auto share_samples = is_aligned || !has_data(a) || !has_data(b);
+      for (const auto& entry : entries_in(part, model.layout->entries())) {
+        if (!share_samples && entry.aliases.empty())
+          continue;
+        auto first = view_of_entry(nodes.at(a).weights, entry);
+        auto initial
+          = view_of_entry(model.start.weights, entry).to(first.options());
+        if (norm(first.sub(view_of_entry(nodes.at(b).weights, entry)))
+            > change_fraction * norm(first.sub(initial))
+                + norm_fraction * norm(first))
+          return fmt::format(
+            "'{}' is tied between nodes {} and {}, but their copies differ "
+            "after a step; the protocol must update both with the sum of their "
+            "gradients, as the example GPipe does, or the model must untie it",
+            entry.name, a, b);
+      }
+    }
+  }
+  return std::nullopt;
 }
 
 } // namespace caps

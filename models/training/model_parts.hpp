@@ -20,6 +20,8 @@ std::optional<std::string>
 find_lost_part(std::span<const model_part> parts,
                const std::function<bool(int64_t)>& is_live);
 
+bool owns_any_part(const task_description& model, int64_t node);
+
 /// Whether `donor` owns every part that `node` does.
 bool owns_parts_of(std::span<const model_part> parts, int64_t donor,
                    int64_t node);
@@ -42,5 +44,17 @@ std::optional<double>
 distance_among_owners(const task_description& model,
                       const std::map<int64_t, preset_weights>& nodes,
                       const at::Tensor& joined);
+
+/// Returns the error for the first tied parameter whose copies differ by more
+/// than rounding. Each owner has then stepped with its share of the gradient.
+///
+/// A parameter with several owners is tied if they are different stages that
+/// compute on the same samples. Otherwise they are replicas, which may differ.
+/// @param nodes CPU vectors by node
+/// @param samples the number of each node's training samples
+std::optional<std::string>
+find_broken_tie(const task_description& model,
+                const std::map<int64_t, preset_weights>& nodes,
+                std::span<const int64_t> samples, bool is_aligned);
 
 } // namespace caps

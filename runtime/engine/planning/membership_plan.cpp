@@ -379,6 +379,8 @@ membership_plan plan_membership(const scenario& scenario,
   rules->min_nodes = std::max(
     scenario.min_nodes, scenario.protocol.factory()->servers().min_workers);
   rules->parts = samples.describe_model().parts;
+  rules->is_aligned
+    = samples.data.train != nullptr && samples.data.train->loading().is_aligned;
   auto is_present = [&](int64_t id) {
     return !rules->absent.contains(static_cast<node_id>(id));
   };

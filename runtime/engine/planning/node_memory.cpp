@@ -138,6 +138,14 @@ memory_cost memory_of_nodes(const run_plan& plan,
       own.resident += 1;
       own.stored += 1;
     }
+    // The model of the round before, and the evaluator's copies of such models.
+    if (training.keeps_earlier_models() && node->duties.reports_model) {
+      auto vectors
+        = static_cast<double>(1 + unscored_reports_max)
+          / std::max(1.0, static_cast<double>(training.servers.size()));
+      own.resident += vectors;
+      own.stored += vectors;
+    }
     auto moments = optimizer * optimizer_share(plan, *node);
     // The result of an executor's local steps waits beside the node's own
     // model.

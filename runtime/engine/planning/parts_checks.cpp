@@ -63,9 +63,21 @@ void check_parts(const scenario& scenario, const task_plan& task,
   if (loading.is_aligned) {
     fact = "the task's data is aligned";
     refuse_data_parallel_features();
-    refuse("membership.elastic", scenario.is_elastic(),
-           "a node that joins would draw other rows than the rest; use only "
-           "faults that crash a node for good");
+    auto refuse_joining = [&](const std::string& key, bool is_wrong) {
+      refuse(key, is_wrong,
+             "a node that joins or returns would draw other rows than the "
+             "rest; use only faults that pause a node or remove it for good");
+    };
+    for (size_t i = 0; i < scenario.faults.size(); ++i) {
+      const auto& kind = scenario.faults[i].kind;
+      refuse_joining(fmt::format("fault[{}].kind", i),
+                     kind == "restart" || kind == "join"
+                       || kind == "partition");
+    }
+    refuse_joining("availability.file", !scenario.availability.file.empty()
+                                          && !scenario.has_offline_clients());
+    refuse("membership.data", scenario.departed_data == "redistribute",
+           "a node would inherit rows that it already has; use \"keep\"");
     refuse("evaluation.client_holdout", scenario.client_holdout > 0,
            "each node would hold out other rows; remove this key");
     refuse(scenario.folds > 0 ? "data.folds" : "data.validation",

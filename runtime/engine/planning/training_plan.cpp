@@ -165,6 +165,19 @@ complete_exchanges(exchange_plan communication, const scenario& scenario,
     = may_defer_small_updates(scenario, task.optimizers);
   if (rules != nullptr)
     communication.elastic_nodes_min = rules->min_nodes;
+  // A paused node may have no replacement, so the others wait for its return.
+  if (rules != nullptr && (rules->is_aligned || !rules->parts.empty())) {
+    int64_t timeouts = 0;
+    for (const auto& planned : rules->faults)
+      if (planned.kind == fault_kind::pause)
+        timeouts = std::max<int64_t>(
+          timeouts,
+          *planned.lasts
+            / std::max(communication.timeout, std::chrono::nanoseconds{1}));
+    if (communication.missed_max > 0)
+      communication.missed_max
+        = std::max(communication.missed_max, timeouts + 1);
+  }
   if (averages_buffers(protocol, task, communication)) {
     auto has_all_nodes = membership.crashes.empty()
                          && (rules == nullptr || rules->absent.empty());

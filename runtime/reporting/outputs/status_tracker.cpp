@@ -280,7 +280,8 @@ void status_tracker::inspect(const run_event& event) {
         finished_.insert(report.stamp.source);
         check_training(report);
         // `version` is the step that produced the model.
-        model_step_ = std::max(report.stamp.version, model_step_.value_or(0));
+        if (!plan_.result.is_joined() || report.stamp.source == no_node)
+          model_step_ = std::max(report.stamp.version, model_step_.value_or(0));
         auto weights = to_tensor(report.weights);
         final_norm_
           = std::max(final_norm_, caps::norm(weights, {0, weights.numel()}));

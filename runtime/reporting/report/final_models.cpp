@@ -140,6 +140,11 @@ std::vector<final_model> read_final_models(const run_plan& plan,
   const auto& run = reader.run();
   if (run.source != run.recording)
     return models_from_checkpoints(plan, run.source, /*of_workers=*/false);
+  if (plan.training.keeps_earlier_models()
+      && plan.training.times.has_duration())
+    throw input_error("training.duration has ended the nodes at different "
+                      "steps, so the recording lacks the result model; pass "
+                      "the run directory");
   auto models = models_from_snapshots(plan, *reader.recording());
   return plan.result.is_joined() ? joined_model(plan, run, models) : models;
 }
