@@ -64,7 +64,8 @@ set(executor_files
   protocols/role_link.py
   steps/__init__.py steps/loss_scaling.py steps/training.py
   tasks/__init__.py tasks/device_reports.py tasks/executor.py tasks/functions.py
-  tasks/passes.py tasks/per_sample.py tasks/private_failures.py
+  tasks/interception.py tasks/passes.py tasks/per_sample.py
+  tasks/private_failures.py
   transport/__init__.py transport/arena.py transport/channel.py
   transport/channel_wire.py transport/codec.py
   transport/heap.py

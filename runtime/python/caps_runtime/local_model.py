@@ -38,7 +38,8 @@ class LocalOptimizer:
 class LocalModel:
     """A node's module, optimizer, loss and data, for a function that ``node.compute`` runs.
 
-    The object is valid only until that function returns.
+    The object is valid only until that function returns. The function runs under ``task.autocast``,
+    except for its backward passes and optimizer steps.
 
     Attributes:
         id: The node's id.
@@ -47,12 +48,10 @@ class LocalModel:
             mode, and its gradients are cleared. The node keeps any change that the function makes
             to the parameters and buffers.
         optimizer: See `LocalOptimizer`.
-        loss: ``loss(batch)`` returns the task's loss of `model`, under ``task.autocast``.
+        loss: ``loss(batch)`` returns the task's loss of `model`.
         batches: The mini-batches that ``compute`` has asked for.
         device: Where the module, the batches and the function's values are.
         task: The `Task` itself, for access to anything else in it, such as a public dataset.
-        pass_id: A small int64 tensor that identifies this call's batches and random numbers. Return
-            it, and pass it to a later ``compute`` as ``repeat``, to get the same dropout masks.
     """
 
     id: int
@@ -63,7 +62,15 @@ class LocalModel:
     batches: Sequence[Any]
     device: torch.device
     task: Task
-    pass_id: torch.Tensor
+    _pass_id: Callable[[], torch.Tensor]
+
+    @property
+    def pass_id(self) -> torch.Tensor:
+        """An int64 tensor with this call's batches, seed and initial buffers.
+
+        Return it, and pass it to a later ``compute`` as ``repeat``, to get the same forward pass.
+        """
+        return self._pass_id()
 
     @property
     def batch(self) -> Any:

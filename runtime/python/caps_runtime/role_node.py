@@ -272,9 +272,9 @@ class RoleNode(Node):
             batches: How many mini-batches to draw from the node's data. It must be 0 at a server,
                 and at any other node without data.
             same_batch: Repeat the batches and random numbers that the node drew last.
-            repeat: The ``local.pass_id`` of an earlier call, whose batches and random numbers the
-                function gets again, as a backward pass needs. The statistics of BatchNorm are not
-                updated a second time. A pass without batches can be repeated on any node.
+            repeat: The ``local.pass_id`` of an earlier call, whose batches, random numbers and
+                initial buffers the function gets again, as a backward pass needs. The forward pass
+                does not update buffers, such as BatchNorm's statistics, a second time.
             kept: Values to pass on to `then`, as ``event.kept``.
         """
         if cost is not None and not 0 <= cost <= 1e9:

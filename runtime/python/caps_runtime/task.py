@@ -86,9 +86,10 @@ class Task:
             one or more names of submodules or glob patterns of tensors, or None. Every parameter
             needs an owner. The run scores and saves the joined model, in which each tensor is the
             mean over its owners. The guide is runtime/docs/how_to/parts.md.
-        aligned: Whether the k-th batch of every node has the same rows, as in vertical learning.
-            Each node gets all samples of `train`. If that is a function, its datasets must be
-            equally long, and may hold different columns.
+        aligned: Whether the k-th batch of every node has the same rows, and the same random
+            numbers for their transforms, as in vertical learning. Each node gets all samples of
+            `train`. If that is a function, its datasets must be equally long, and may hold
+            different columns.
     """
 
     #: Incremented whenever an older runtime would misinterpret a task.

@@ -6,11 +6,14 @@ from collections.abc import Sequence
 from typing import Any
 
 import numpy as np
+import torch
+from torch.utils.data import Subset, TensorDataset
 
 from ...task import Task
 from ..errors import TaskError
 from ..transport.task_wire import LaterBatch, LoaderDescription, Settings
 from ..user_code.generators import Generators
+from ..user_code.reproducibility import digest
 from .datasets import PrivateSplit, Split, collate, read_batch
 from .prefetch import Prefetcher, Request
 from .samplers import Epoch, Samplers
@@ -36,6 +39,8 @@ class Loader:
         self._lookahead = _PREFETCH_FACTOR * task.prefetch
         self._samplers: Samplers | None = None
         self._prefetcher: Prefetcher | None = None
+        #: With ``Task.aligned``, the generators of each node's dataset.
+        self._own_generators: dict[int, Generators] = {}
         if task.sampler is not None or task.batch_sampler is not None:
             self._samplers = Samplers(task, settings, kept_epochs=self._lookahead + 1)
 
@@ -91,8 +96,17 @@ class Loader:
         The generators end in the same state with and without prefetching, so the model's dropout
         does not depend on ``Task.prefetch``.
         """
-        if not self._task.prefetch:
-            return self._read(request, generators)
+        if self._task.prefetch:
+            result = self._read_ahead(request, upcoming, generators)
+        else:
+            result = self._read(request, generators)
+        if self._task.aligned:  # all nodes read with one seed, but have their own dropout
+            generators.seed(digest(request.seed, request.node))
+        return result
+
+    def _read_ahead(
+        self, request: Request, upcoming: Sequence[LaterBatch], generators: Generators
+    ) -> tuple[Any, int]:
         is_stream = self._split.reader(request.node) is not None
         if self._prefetcher is None:
             self._prefetcher = Prefetcher(
@@ -115,7 +129,35 @@ class Loader:
         if isinstance(self._split, PrivateSplit):
             self._split.prepare(request.samples, request.seed)
         generators.seed(request.seed)
+        if self._task.aligned and self._split.node_sizes:
+            return self._read_columns(request), len(request.samples)
         return read_batch(self._task, self._split, request.samples), len(request.samples)
+
+    def _read_columns(self, request: Request) -> Any:
+        """Reads a node's own dataset with the same random numbers as the aligned ones of others."""
+        assert not isinstance(self._split, StreamSplit)
+        dataset, start = self._split.dataset_of(request.samples)
+        if request.node not in self._own_generators:
+            self._own_generators[request.node] = Generators([dataset], torch.device("cpu"))
+        generators = self._own_generators[request.node]
+        generators.seed(request.seed)
+        if not _may_transform_samples(dataset):
+            return read_batch(self._task, self._split, request.samples)
+        # One node may draw more numbers per sample, as for a flip and noise beside only the flip.
+        samples = []
+        for index, sample in enumerate(request.samples, 1):
+            generators.seed((request.seed + index) % 2**64)
+            samples.append(dataset[sample - start])
+        generators.seed(request.seed)
+        return collate(self._task, samples)
+
+
+def _may_transform_samples(dataset: Any) -> bool:
+    """Whether the user's code reads the samples of a dataset one by one."""
+    if isinstance(dataset, Subset):
+        return _may_transform_samples(dataset.dataset)
+    is_stored = type(dataset) in (torch.Tensor, np.ndarray, list, tuple, range, TensorDataset)
+    return not is_stored and not hasattr(dataset, "__getitems__")
 
 
 def _check_fields(task: Task, is_stream: bool) -> None:

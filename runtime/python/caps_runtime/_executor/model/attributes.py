@@ -66,6 +66,10 @@ class Attributes:
         self._encoded = np.zeros(self.numel)
         self._initially = self.initial, self._encoded
 
+    def flags(self) -> list[bool]:
+        """Returns the first of the `values`: ``training`` and ``requires_grad``."""
+        return [*map(_training, self._modules), *map(_requires_grad, self._parameters)]
+
     def values(self) -> list[Any]:
         """Returns the model's current values, in the order of `names`."""
         return [

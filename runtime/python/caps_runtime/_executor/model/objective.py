@@ -142,6 +142,13 @@ class Objective:
             for module, is_training in modes:
                 module.training = is_training
 
+    def autocast(self, is_enabled: bool) -> contextlib.AbstractContextManager:
+        """Turns ``task.autocast`` on or off, for code that may change the weights in between."""
+        if self._autocast == "none":
+            return contextlib.nullcontext()
+        dtype = getattr(torch, self._autocast)
+        return torch.autocast(self.device.type, dtype, is_enabled, cache_enabled=False)
+
     def _precision(self) -> contextlib.AbstractContextManager:
         if self._autocast == "none":
             return contextlib.nullcontext()

@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from fnmatch import fnmatchcase
 
+import torch
+
 from ...task import Task
 from ..errors import TaskError
 from ..transport.task_wire import Part
@@ -21,10 +23,15 @@ def describe_parts(task: Task, inventory: Inventory, nodes: int) -> list[Part]:
         return []
     owners: dict[Slot, set[int]] = {slot: set() for slot in inventory.parameters + inventory.state}
     first_pattern: dict[Slot, str] = {}
+    # A module that is used in several places has a name for each.
+    prefixes: dict[torch.nn.Module, list[str]] = {}
+    for prefix, module in task.model.named_modules(remove_duplicate=False):
+        prefixes.setdefault(module, []).append(prefix)
+    names = {slot: _names(slot, prefixes) for slot in [*owners, *inventory.constants]}
     for node in range(nodes):
         for pattern in _patterns(task.parts(node), node):
-            matches = [slot for slot in owners if _matches(slot, pattern)]
-            if not matches and not any(_matches(slot, pattern) for slot in inventory.constants):
+            matches = [slot for slot in owners if _matches(names[slot], pattern)]
+            if not matches and not any(_matches(own, pattern) for own in names.values()):
                 raise TaskError(
                     f"Task.parts({node}): '{pattern}' matches no tensor; check it and nodes.count. "
                     f"The model has {_listed(inventory.parameters)}"
@@ -56,12 +63,15 @@ def _patterns(declared: object, node: int) -> Sequence[str]:
     return patterns
 
 
-def _matches(slot: Slot, pattern: str) -> bool:
-    """Whether `pattern` matches a name of the tensor, or of a module that contains it."""
-    return any(
-        fnmatchcase(name, pattern) or fnmatchcase(name, f"{pattern}.*")
-        for name in (slot.name, *slot.aliases)
-    )
+def _names(slot: Slot, prefixes: dict[torch.nn.Module, list[str]]) -> list[str]:
+    first, *others = prefixes[slot.module]
+    own = slot.name.removeprefix(first)
+    return [slot.name, *slot.aliases, *(prefix + own for prefix in others)]
+
+
+def _matches(names: Sequence[str], pattern: str) -> bool:
+    """Whether `pattern` matches a name of a tensor, or of a module that contains it."""
+    return any(fnmatchcase(name, pattern) or fnmatchcase(name, f"{pattern}.*") for name in names)
 
 
 def _listed(slots: Sequence[Slot], shown: int = 4) -> str:

@@ -123,6 +123,19 @@ class SharedVectors:
         self._versions.advance()
         self._outputs.arm()
 
+    def stored_buffers(self) -> torch.Tensor:
+        """Returns the node's buffers [B] on the host, as they were last loaded or stored."""
+        return self._buffer_vector
+
+    def copy_buffers(self) -> torch.Tensor:
+        """Stores the model's current buffers, and returns a copy [B]."""
+        self.buffers.store(self._buffer_vector)
+        return self._buffer_vector.clone()
+
+    def load_buffers(self, values: torch.Tensor) -> None:
+        """Replaces the buffers [B] of the node and of the model."""
+        self.buffers.load(self._buffer_vector.copy_(values))
+
     def clear_gradients(self) -> None:
         for parameter in self.parameters.values():
             parameter.tensor.grad = None

@@ -10,7 +10,7 @@ import contextlib
 import dataclasses
 import functools
 import json
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from typing import Any
 
 import torch
@@ -29,7 +29,8 @@ from ..transport.task_wire import Compute, FunctionValues, UpdateNeeded
 from ..user_code.generators import Generators
 from ..user_code.reproducibility import seed_generators
 from ..user_code.sources import SOURCES
-from .passes import pass_id, preserved_statistics, read_pass_id
+from .interception import ForwardFlags, around_backward
+from .passes import Pass, Repetition, pass_id, read_pass_id
 
 
 class FunctionCall:
@@ -44,6 +45,10 @@ class FunctionCall:
         self._trainer = session.trainer
         #: The norm of the gradient in the last optimizer step; None before the first.
         self._norm: Scalar | None = None
+        self._flags = ForwardFlags(self._trainer.vectors.buffers.attributes)
+        self._repetition: Repetition | None = None
+        #: Since the last optimizer step.
+        self._has_run_backward = False
 
     def run(self, generators: Generators) -> FunctionValues:
         """Returns the reply, except for its optimizer states. `generators` are the task's."""
@@ -51,11 +56,12 @@ class FunctionCall:
         returns_cost = arguments.pop(COST_FIELD, None) is not None
         repeated = arguments.pop(PASS_FIELD, None)
         seed, batches = request.seed, self._step.batches
-        if repeated is not None:
-            seed, batches = read_pass_id(repeated, request.node)
+        if earlier := None if repeated is None else read_pass_id(repeated, request.node):
+            seed, batches = earlier.seed, list(earlier.batches)
         instance, function, takes_values = _find(request.locator)
         objective, vectors = self._trainer.objective, self._trainer.vectors
-        instance.generators.seed(batches[0].seed if batches else seed)
+        has_own_batch = batches and not objective.task.aligned
+        instance.generators.seed(batches[0].seed if has_own_batch else seed)
         generators.seed(seed)
         drawn = [self._trainer.read(batch) for batch in batches]
         local = LocalModel(
@@ -63,39 +69,68 @@ class FunctionCall:
             step=self._step.number,
             model=objective.model,
             optimizer=LocalOptimizer(self._update, self._clear, request.learning_rate),
-            loss=objective.loss,
+            loss=functools.partial(self._flags.call, objective.loss),
             batches=[batch for batch, _ in drawn],
             device=objective.device,
             task=objective.task,
-            pass_id=pass_id(request.node, seed, batches),
+            _pass_id=lambda: (
+                pass_id(request.node, seed, batches, vectors.stored_buffers())
+                if repeated is None
+                else repeated.clone()
+            ),
         )
         values = {
             name: tensor.to(local.device) if tensor.dim() else tensor.item()
             for name, tensor in arguments.items()
         }
         self._clear()
-        # A function may switch modes and freeze parameters for its own passes.
-        trainable = [(tensor, tensor.requires_grad) for tensor in objective.model.parameters()]
-        statistics = (
-            contextlib.nullcontext() if repeated is None else preserved_statistics(objective.model)
-        )
         # Without a batch, only its random numbers make a call a pass that same_batch may mean.
         watched = [] if batches or repeated is not None else [generators, instance.generators]
         positions = [source.positions() for source in watched]
-        with objective.preserved_modes(), statistics, torch.enable_grad():
+        with self._as_in_a_plain_loop(earlier):
             returned = function(local, values) if takes_values else function(local)
-        for tensor, requires_grad in trainable:
-            tensor.requires_grad = requires_grad
         instance.check_unchanged()
         self._trainer.check()
+        is_random = positions != [source.positions() for source in watched]
+        own_id = {PASS_FIELD: local.pass_id} if is_random else {}
         vectors.store()
         name = function.__name__
         reply = self._reply(name, returned, sum(count for _, count in drawn) if drawn else 1)
         if returns_cost:
             reply.values[COST_FIELD] = _returned_cost(name, reply.values)
-        if positions != [source.positions() for source in watched]:
-            reply.values[PASS_FIELD] = local.pass_id
+        reply.values.update(own_id)
         return reply
+
+    @contextlib.contextmanager
+    def _as_in_a_plain_loop(self, earlier: Pass | None) -> Iterator[None]:
+        """Surrounds the user's function, which repeats the `earlier` pass if there is one."""
+        objective = self._trainer.objective
+        # A function may switch modes and freeze parameters for its own passes.
+        trainable = [(tensor, tensor.requires_grad) for tensor in objective.model.parameters()]
+        with (
+            objective.preserved_modes(),
+            torch.enable_grad(),
+            objective.autocast(True),
+            around_backward(self._backward_pass),
+        ):
+            if earlier is None:
+                with self._flags.watching():
+                    yield
+            else:
+                self._repetition = Repetition(self._trainer.vectors, earlier)
+                yield
+                self._repetition.end()
+        for tensor, requires_grad in trainable:
+            tensor.requires_grad = requires_grad
+        if earlier is None:
+            self._flags.apply()
+
+    @contextlib.contextmanager
+    def _backward_pass(self) -> Iterator[None]:
+        self._has_run_backward = True
+        repeated = self._repetition.backward_pass if self._repetition else contextlib.nullcontext
+        with self._trainer.objective.autocast(False), repeated():
+            yield
 
     def _clear(self) -> None:
         self._trainer.objective.model.zero_grad(set_to_none=True)
@@ -107,15 +142,20 @@ class FunctionCall:
             raise ProtocolError("only Task.step may step its optimizers; use node.train")
         if trainer.uses_float16:
             raise ProtocolError("a function has no loss scaling for float16; use bfloat16")
+        if self._repetition:
+            self._repetition.end()
         trainer.vectors.absorb()
         gradients = trainer.vectors.take_gradients()
         missing = [gradient is None for gradient in gradients.values()]
+        has_run_backward, self._has_run_backward = self._has_run_backward, False
+        if all(missing) and has_run_backward and trainer.objective.task.parts is not None:
+            return  # the node's part is frozen
         if all(missing):
             raise ProtocolError("no parameter has a gradient; call backward() before each step()")
         result = StepResult(gradients=gradients)
         result.clip(self._step)
         self._norm = result.norm
-        with torch.no_grad():
+        with torch.no_grad(), trainer.objective.autocast(False):
             self._session.update(gradients, self._step.rates)
         # A built-in optimizer runs in the runtime, on the vectors that `update` has just stored.
         if not self._session.optimizers:
