@@ -7,8 +7,7 @@ input. Then the replicas of each stage average their gradients and update.
 """
 
 import torch
-from torch.nn.functional import cross_entropy
-from torch.nn.utils import parameters_to_vector, vector_to_parameters
+from pipeline import descend, run_backward_pass, trainable
 
 import caps_runtime as caps
 from stages import clusters, network
@@ -56,7 +55,7 @@ class Swarm(caps.Protocol):
         node.compute(self.forward, event, batches=0, cost=1 / 3 / STAGES, then=self.send_forward)
 
     def forward(self, local, values):
-        output = local.model[stage_of(local.id)](values["x"])
+        output = local.model[stage_of(local.id)](values["x"].clone())
         return {"output": output, "pass_id": local.pass_id, **values}
 
     def send_forward(self, node, kept):
@@ -82,20 +81,19 @@ class Swarm(caps.Protocol):
         node.compute(self.backward, values, **work, then=self.send_backward)
 
     def backward(self, local, values):
-        stage, x = local.model[stage_of(local.id)], values["x"].requires_grad_()
-        output, results = stage(x), {}
-        if "gradient" in values:
-            output.backward(values["gradient"])
-        else:
-            results["loss"] = cross_entropy(output, values["y"])
-            results["loss"].backward()
-        own = parameters_to_vector(parameter.grad for parameter in stage.parameters())
-        return {"gradient": x.grad, "own": own, **results}
+        stage = local.model[stage_of(local.id)]
+        gradients, results = run_backward_pass(local, stage, values)
+        # The vector begins with a flag for each parameter that says whether it has a gradient.
+        used = torch.tensor([float(p in gradients) for p in trainable(stage)], device=local.device)
+        pieces = [
+            gradients.get(p, torch.zeros_like(p)).to_dense().flatten() for p in trainable(stage)
+        ]
+        return results | {"own": torch.cat([used, *pieces])}
 
     def send_backward(self, node, event):
         node.state["sum"] = event["own"] + (node.state["sum"] if node.state["count"] else 0)
         node.state["count"] += 1
-        node.reply({"gradient": event["gradient"]})
+        node.reply({"gradient": event["gradient"]} if "gradient" in event else {})
 
     @caps.on_message
     def share(self, node):
@@ -110,11 +108,10 @@ class Swarm(caps.Protocol):
         node.compute(self.update, {"mean": mean}, batches=0, cost=0, then=self.end_step)
 
     def update(self, local, values):
-        parameters = list(local.model[stage_of(local.id)].parameters())
-        for parameter in parameters:
-            parameter.grad = torch.empty_like(parameter)
-        vector_to_parameters(values["mean"], [parameter.grad for parameter in parameters])
-        local.optimizer.step()
+        parameters = trainable(local.model[stage_of(local.id)])
+        used, *pieces = values["mean"].split([len(parameters), *(p.numel() for p in parameters)])
+        mean = {p: piece.view(p.shape) for p, flag, piece in zip(parameters, used, pieces) if flag}
+        descend(local, mean, 1)
 
     def end_step(self, node):
         if node.id > 0:

@@ -74,8 +74,10 @@ class Vertical(caps.Protocol):
         node.compute(self.train_encoder, event.received[0], **work, then=self.end_step)
 
     def train_encoder(self, local, values):
-        local.model.encoders[local.id - 1](local.batch).backward(values["gradient"])
-        local.optimizer.step()
+        embedding = local.model.encoders[local.id - 1](local.batch)
+        if embedding.requires_grad:  # unless the encoder is frozen
+            embedding.backward(values["gradient"])
+            local.optimizer.step()
 
     def end_step(self, node, event):
         if node.id == 0:

@@ -56,7 +56,7 @@ caps_pytest_folder(costs
 caps_pytest_folder(extensions
   author_errors capabilities compressors ddp edge_compression example_protocols flops launch
   exact_numbers launch_idioms option_names replies
-  model_functions parts peer_algorithm plugin_crashes
+  model_functions parts peer_algorithm pipeline_patterns plugin_crashes
   protocol_model protocols)
 caps_pytest_folder(faults
   availability counts late_start losses lost_directory offline_clients planned_faults recovery

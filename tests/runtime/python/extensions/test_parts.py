@@ -329,17 +329,52 @@ def test_a_sole_owner_restarts_from_its_file(parts):
     assert parts.joined()["layers.1.bias"] == 3
 
 
-def test_a_tied_weight_is_averaged_and_an_unnamed_buffer_keeps_all_changes(parts):
-    parts.train("empty", "training.steps=3", task="halves", protocol="Fill")
-    values = {name: tensor.flatten().tolist() for name, tensor in parts.joined().items()}
-    assert values == {
-        "layers.0.weight": [2],
-        "layers.1.weight": [2],
-        "layers.0.bias": [1],
-        "layers.1.bias": [3],
+def test_replicas_are_averaged_and_an_unnamed_buffer_keeps_all_changes(parts):
+    parts.train("empty", "nodes.count=3", "training.steps=3", task="halves", protocol="Fill")
+    assert {name: tensor.flatten().tolist() for name, tensor in parts.joined().items()} == {
+        **{f"layers.{layer}.{name}": [3] for layer in range(2) for name in ("weight", "bias")},
         "calls": [3, 6],
     }
-    assert parts.summary()["consensus_distance"] == 1
+    assert parts.summary()["consensus_distance"] == approx(2 * 8**0.5 / 3)
+
+
+def test_a_cut_by_time_joins_the_parts_of_one_step(parts):
+    """A step takes 17.5 ms, and the last stage completes it 5 ms before the first."""
+    timed = "training={duration='68ms', batch_size=32}", "evaluation.every=17ms"
+    parts.train("pipeline", *timed, out="timed")
+    parts.train("pipeline", "training.steps=3", "evaluation.every=1steps")
+    assert [int(step) for _, step, _ in parts.scores("timed")[-STAGES:]] == [3, 4, 4, 4]
+    assert_close(parts.joined("timed"), parts.joined(), atol=0, rtol=0)
+    assert [loss for *_, loss in parts.scores("timed")[-3 * STAGES :]] == [
+        loss for *_, loss in parts.scores()
+    ]
+    assert parts.summary("timed")["warnings"] == []
+    parts.command("fork", "timed", "--at=66ms", "--out=fork", "--trust")
+    assert_close(parts.joined("fork"), parts.joined(), atol=0, rtol=0)
+
+
+@pytest.mark.parametrize(
+    ("scenario", "duration"),
+    [
+        ("vertical", "100s"),
+        pytest.param("vertical", "30ms", marks=pytest.mark.long),
+        pytest.param("pipeline", "2s", marks=pytest.mark.long),
+    ],
+)
+def test_the_others_wait_for_a_paused_node(parts, scenario, duration):
+    parts.train(scenario, *SHORT, out="plain")
+    parts.train(
+        scenario, *SHORT, f"fault=[{{kind='pause', node=1, at='20ms', duration='{duration}'}}]"
+    )
+    assert_close(parts.joined(), parts.joined("plain"), atol=0, rtol=0)
+    assert parts.scores() == parts.scores("plain")
+    assert (parts.summary()["status"], parts.summary()["warnings"]) == ("ok", [])
+    assert parts.summary()["virtual_seconds"] > parts.summary("plain")["virtual_seconds"]
+
+
+def test_an_aligned_node_cannot_restart(parts):
+    fault = "fault=[{kind='restart', node=1, at='20ms', duration='1s'}]"
+    assert "would draw other rows" in parts.train("vertical", fault, code=2)
 
 
 @pytest.mark.parametrize(
@@ -433,6 +468,28 @@ def test_aligned_nodes_draw_the_same_rows(parts, options):
     assert first[:12] != first[12:]
 
 
+@pytest.mark.matrix(2)
+@pytest.mark.parametrize(
+    "settings",
+    [
+        ["task.options={per_node=true, has_generator=true, prefetch=1}"],
+        ["task.options.per_node=true"],
+        [],
+        ["task.options={per_node=true, has_generator=true}", "data.node_sizes=[32, 32]"],
+    ],
+)
+def test_aligned_nodes_share_their_transforms_but_not_their_dropout(parts, settings):
+    parts.train(
+        "empty", "training={steps=3, batch_size=32}", *settings, task="flipped", protocol="Read"
+    )
+    passes = parts.passes(0), parts.passes(1)
+    first, second = ([tuple(signs.flatten().tolist()) for _, [signs] in own] for own in passes)
+    assert first == second
+    assert len(set(first)) == 3
+    assert set(first[0]) == {-1, 1}
+    assert len({seed for own in passes for seed, _ in own}) == 6
+
+
 # -- functions -------------------------------------------------------------------------------------
 
 
@@ -447,6 +504,20 @@ def test_an_ambiguous_same_batch_is_an_error(parts, passes):
         "empty", f"protocol.passes='{passes}'", task="masks", protocol="Masks", code=1
     )
     assert "same_batch is ambiguous" in output
+
+
+def test_a_repeated_pass_keeps_only_the_changes_after_its_backward_pass(parts):
+    settings = "nodes.count=1", "training.steps=4", "optimizer.lr=0.01"
+    parts.train("empty", *settings, task="balanced", protocol="Balance")
+    model = example(parts.path / "parts/variants").Balanced()
+    optimizer = torch.optim.SGD(model.parameters(), lr=0.01)
+    for _ in range(4):
+        optimizer.zero_grad()
+        for _ in range(2):
+            model(torch.ones(1)).backward()
+        model.balance()
+        optimizer.step()
+    assert_close(parts.sandbox.weights(), dict(model.state_dict()))
 
 
 def test_a_node_cannot_repeat_the_pass_of_another(parts):

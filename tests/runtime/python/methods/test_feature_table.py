@@ -205,7 +205,7 @@ TASK_FEATURES = [
     ("`[target]`", "target={parameters=1000000}", {0, 1, 2}),
     ("personal or local tensors", "model.tensors={'3.*'='personal'}", {0}),
     ("frozen tensors", "model.tensors={'3.*'='frozen'}", set()),
-    ("elastic membership", "membership.elastic=true", {2}),
+    ("elastic membership", "membership.elastic=true", set()),
     ("redistributed samples", "membership={elastic=true, data='redistribute'}", {1, 2}),
     ("`evaluation.client_holdout`", "evaluation={per_client=true, client_holdout=0.2}", {0, 1, 2}),
     ("`evaluation.rounds`", "evaluation.rounds=1", {0}),
@@ -218,7 +218,7 @@ Most features assume that each node trains the whole model on data of its own. T
 which of them a task can use if it [departs from that](../how_to/parts.md). "No" means
 that the scenario is refused. `Task.parts` also refuses `evaluation.per_client`, and elastic
 membership on a ring. `Task.aligned` with a dataset per node refuses `data.validation` and
-`data.folds`, because no node has whole rows.
+`data.folds`, because no node has whole rows. Its nodes may pause, but not join or return.
 """
 
 

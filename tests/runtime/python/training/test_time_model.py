@@ -171,3 +171,21 @@ def test_evaluate_uses_evaluation_mode(task):
         (total,) = (float(row["value"]) for row in csv.DictReader(file) if "total" in row.values())
     expected = sum(cross_entropy(model.eval()(inputs), labels).item() for inputs, labels in data)
     assert total == pytest.approx(expected, rel=1e-5)
+
+
+@pytest.mark.parametrize("slow", [4, 5])
+def test_a_cut_by_time_joins_the_slices_of_one_step(sandbox, slow):
+    """One server gets the gradients 10 ms later than the other. A step takes 30 ms in all."""
+    edges = ", ".join(f"{{from={worker}, to={slow}, latency='10ms'}}" for worker in range(4))
+    common = "nodes.count=4", "protocol={name='sync_sgd', servers=2}", f"edge=[{edges}]"
+    length = "training={duration='115ms', batch_size=20}", "evaluation.every=29ms"
+    sandbox.train("tiny", *common, "checkpoint.every=29ms", *length, out="timed")
+    sandbox.train("tiny", *common, "training={steps=3, batch_size=20}", "evaluation.every=1steps")
+    steps = {row["node"]: row["step"] for row in sandbox.metrics("timed")}
+    assert (steps[str(slow)], steps[str(9 - slow)]) == ("3", "4")
+    torch.testing.assert_close(sandbox.weights("timed", 4), sandbox.weights(node=4), atol=0, rtol=0)
+    timed, counted = (
+        [row["test_loss"] for row in sandbox.metrics(out) if row["test_loss"]][-3:]
+        for out in ("timed", "out")
+    )
+    assert timed == counted

@@ -66,29 +66,28 @@ def swarm_task():
 
 
 class Halves(nn.Module):
-    """Two layers with one tied weight. Each has a counter, which no part names."""
+    """Two layers. Each has a counter, which no part names."""
 
     def __init__(self):
         super().__init__()
         self.layers = nn.ModuleList([nn.Linear(1, 1), nn.Linear(1, 1)])
-        self.layers[1].weight = self.layers[0].weight
         self.register_buffer("calls", torch.zeros(2))
 
 
 def halves():
-    return caps.Task(Halves(), parts=lambda node: f"layers.{node}", state=["calls"])
+    return caps.Task(Halves(), parts=lambda node: f"layers.{node % 2}", state=["calls"])
 
 
 class Fill(caps.Protocol):
-    """Node i sets the parameters of layer i to 1 + 2 i, and counts that in element i."""
+    """Node i sets the parameters of layer i % 2 to 1 + 2 i, and counts that in its element."""
 
     def start(self, node):
         node.compute(self.fill, batches=0, cost=1, then=self.repeat)
 
     def fill(self, local):
-        for parameter in local.model.layers[local.id].parameters():
+        for parameter in local.model.layers[local.id % 2].parameters():
             parameter.data.fill_(1 + 2 * local.id)
-        local.model.calls[local.id] += 1 + local.id
+        local.model.calls[local.id % 2] += 1 + local.id
 
     def repeat(self, node):
         node.finish_step()
@@ -104,6 +103,80 @@ def rows(per_node=False, sampled=False):
         sampler=torch.utils.data.RandomSampler if sampled else None,
         aligned=True,
     )
+
+
+class Flipped(torch.utils.data.Dataset):
+    """Ones with a random sign. It draws `extra` more numbers for each, as for noise."""
+
+    def __init__(self, extra, has_generator):
+        self.extra = extra
+        self.generator = torch.Generator() if has_generator else None
+
+    def __len__(self):
+        return 32
+
+    def __getitem__(self, index):
+        sign = (torch.rand(1, generator=self.generator) - 0.5).sign()
+        torch.rand(self.extra, generator=self.generator)
+        return sign
+
+
+def flipped(per_node=False, has_generator=False, prefetch=0):
+    return caps.Task(
+        nn.Linear(1, 1),
+        (lambda node: Flipped(node, has_generator)) if per_node else Flipped(0, has_generator),
+        [torch.ones(1)],
+        loss=lambda model, batch: model(batch).mean(),
+        prefetch=prefetch,
+        aligned=True,
+    )
+
+
+class Balanced(nn.Module):
+    """Its forward pass counts its load, from which `balance` moves a bias."""
+
+    def __init__(self):
+        super().__init__()
+        self.weight = nn.Parameter(torch.ones(1))
+        self.register_buffer("load", torch.zeros(1))
+        self.register_buffer("bias", torch.ones(1))
+
+    def forward(self, x):
+        self.load += self.weight.detach()
+        return x * self.weight * (self.bias + self.load)
+
+    def balance(self):
+        self.bias += self.load / 8
+        self.load.zero_()
+
+
+def balanced():
+    return caps.Task(Balanced(), [torch.ones(1)], loss=lambda model, batch: model(batch).mean())
+
+
+class Balance(caps.Protocol):
+    """Repeats a pass over two batches, and balances the model before its optimizer step."""
+
+    def start(self, node):
+        node.compute(self.forward, batches=2, cost=1, then=self.again)
+
+    def forward(self, local):
+        for batch in local.batches:
+            local.loss(batch)
+        return {"pass_id": local.pass_id}
+
+    def again(self, node, event):
+        node.compute(self.backward, repeat=event["pass_id"], cost=1, then=self.repeat)
+
+    def backward(self, local):
+        for batch in local.batches:
+            local.loss(batch).backward()
+        local.model.balance()
+        local.optimizer.step()
+
+    def repeat(self, node):
+        node.finish_step()
+        self.start(node)
 
 
 class Read(caps.Protocol):
