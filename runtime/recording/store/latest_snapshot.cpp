@@ -181,7 +181,8 @@ std::optional<run_snapshot> read_latest_snapshot(recording_file& file,
         || reference_to(result).digest != digest)
       throw data_error("the states do not match their reference");
     auto upgrade = [version = file.version()](auto& state, const char* kind) {
-      state = upgrade_state(std::move(state), kind, version);
+      if (version < recording_version) // avoids a copy
+        state = upgrade_state(std::string{state}, kind, version);
     };
     upgrade(result.run, run_state_kind::run);
     for (auto& process : result.processes)
