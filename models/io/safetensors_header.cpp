@@ -157,7 +157,13 @@ public:
     return true;
   }
 
-  bool null() override { reject_value(); }
+  bool null() override {
+    if (!in_metadata_ || keys_.size() != 1)
+      reject_value();
+    consume_token(); // MLX writes null for a file without metadata
+    return true;
+  }
+
   bool boolean(bool) override { reject_value(); }
   bool number_integer(int64_t) override { reject_value(); }
   bool number_float(double, const std::string&) override { reject_value(); }

@@ -114,6 +114,8 @@ TEST_CASE("errors in a hosts file include their location", "[hosts_file]") {
   check(listen + "[[host]]\nnodes = 1", "[[host]] requires a name");
   check(listen + "[[host]]\nname = \"a b\"", "invalid host name");
   check(listen + "[[host]]\nname = \".a\"", "no leading '.'");
+  check(listen + "[[host]]\nname = \"-v\"", "for an option");
+  check(listen + "[[host]]\nname = \"b\"\naddress = \"-v\"", "for an option");
   check(listen + "[[host]]\nname = \"b\"\nnodes = -1",
         "hosts.toml:4:9: nodes: expected an integer");
   check(listen + "[[host]]\nname = \"b\"\n[[host]]\nname = \"b\"",

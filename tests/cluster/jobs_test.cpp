@@ -106,8 +106,9 @@ TEST_CASE("mpirun starts a run from a hostfile", "[jobs]") {
              "localhost slots=1\nb slots=1\nc slots=1\n");
   auto words = run_with({"--mpi", "hostfile", "--port", all.port});
   auto mpi = [](const std::string& rank) {
+    // Every rank has inherited the name of the first host.
     return std::vector<std::string>{
-      "HOSTNAME=elsewhere", "OMPI_COMM_WORLD_SIZE=3",
+      "HOSTNAME=localhost", "OMPI_COMM_WORLD_SIZE=3",
       "OMPI_COMM_WORLD_LOCAL_RANK=0", "OMPI_COMM_WORLD_RANK=" + rank};
   };
   auto b = all.start(words, mpi("1"));

@@ -72,6 +72,14 @@ TEST_CASE("a Slurm job is read from the environment", "[scheduler_job]") {
   CHECK(got.threads == 8);
   CHECK(got.is_head());
 
+  all["SLURM_STEP_NODELIST"] = "n1";
+  CHECK(slurm_job(fake_environment(all)).hosts == names{"n1", "n2", "n3"});
+  all["SLURM_STEP_NODELIST"] = "n[2-3]";
+  all["SLURMD_NODENAME"] = "n2";
+  got = slurm_job(fake_environment(all));
+  CHECK(got.hosts == names{"n2", "n3"});
+  CHECK(got.is_head());
+
   all["SLURM_LOCALID"] = "1";
   CHECK_THROWS_WITH(slurm_job(fake_environment(all)),
                     contains("process 2 on its host")

@@ -101,8 +101,12 @@ host_entry read_host(const toml::table& host_table) {
   } catch (const input_error& e) {
     fail_at(*name, e.what());
   }
-  if (auto address = in.take("address"))
+  auto address = in.take("address");
+  if (address != nullptr)
     result.address = text_of(*address, "address");
+  if ((result.address.empty() ? result.name : result.address).starts_with('-'))
+    fail_at(address != nullptr ? *address : *name,
+            "ssh would take an address that starts with '-' for an option");
   read_resources(in, result);
   in.finish();
   return result;

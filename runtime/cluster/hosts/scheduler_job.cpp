@@ -98,6 +98,8 @@ struct mpi_host {
   size_t slots = 0;
 };
 
+constexpr auto mpirun_command = "mpirun --map-by ppr:1:node --bind-to none";
+
 /// Sums the slots of repeated hosts.
 std::vector<mpi_host> read_hostfile(const std::filesystem::path& file) {
   std::vector<mpi_host> result;
@@ -185,6 +187,11 @@ job slurm_job(const environment_lookup& lookup) {
     throw input_error(fmt::format("--slurm: SLURMD_NODENAME is {}, which is "
                                   "not in SLURM_JOB_NODELIST ({})",
                                   *own, *list));
+  // srun may use only some of the job's nodes. A step of one node, such as an
+  // interactive shell, heads the agents of another step.
+  if (auto step = lookup("SLURM_STEP_NODELIST"))
+    if (auto hosts = expand_node_list(*step); hosts.size() > 1)
+      result.hosts = std::move(hosts);
   constexpr size_t ports = 20'000;
   auto id = number_of(lookup, {"SLURM_JOB_ID"}).value_or(0);
   result.head
@@ -201,13 +208,13 @@ job mpi_job(const std::filesystem::path& hostfile,
   require_one_process_per_host(
     number_of(lookup, {"OMPI_COMM_WORLD_LOCAL_RANK", "MPI_LOCALRANKID",
                        "MV2_COMM_WORLD_LOCAL_RANK"}),
-    "--mpi", "mpirun --map-by ppr:1:node");
+    "--mpi", mpirun_command);
   auto size = number_of(lookup, {"OMPI_COMM_WORLD_SIZE", "PMI_SIZE"});
   if (size && *size != all.size())
     throw input_error(
       fmt::format("--mpi: {} processes were started, but {} lists {} hosts; "
-                  "start one process per host: mpirun --map-by ppr:1:node",
-                  *size, hostfile.string(), all.size()));
+                  "start one process per host: {}",
+                  *size, hostfile.string(), all.size(), mpirun_command));
   auto own = std::ranges::find_if(
     all, [&](const mpi_host& x) { return same_host(x.name, own_name); });
   // The hostfile may call this host by another name. With one process per host,

@@ -27,12 +27,13 @@ std::optional<job> job_of(const scheduler_options& options,
   if (count > 1 || has_explicit_hosts)
     throw input_error("--slurm, --mpi, --kubernetes, --hosts and a head "
                       "address are mutually exclusive; specify only one");
-  auto host = environment_variable("HOSTNAME").value_or(local_host_name());
+  // Kubernetes sets HOSTNAME for each pod, but an MPI rank may inherit it.
+  auto pod = environment_variable("HOSTNAME").value_or(local_host_name());
   auto result
     = options.slurm ? slurm_job(environment_variable)
       : options.kubernetes
-        ? kubernetes_job(canonical_host_name(host), *options.kubernetes)
-        : mpi_job(options.mpi, environment_variable, host);
+        ? kubernetes_job(canonical_host_name(pod), *options.kubernetes)
+        : mpi_job(options.mpi, environment_variable, local_host_name());
   if (options.head_port != 0)
     result.head.port = options.head_port;
   if (options.threads > 0)

@@ -13,7 +13,7 @@ import secrets
 import tempfile
 import tomllib
 import weakref
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from pathlib import Path
 from typing import Any
@@ -64,7 +64,7 @@ def sets_privacy(settings: Any, key: str = "", folder: Path = Path(), depth: int
     if isinstance(settings, Mapping):
         items = settings.items()
         return any(sets_privacy(value, f"{key}.{name}", folder, depth) for name, value in items)
-    if isinstance(settings, (list, tuple)):
+    if isinstance(settings, Sequence) and not isinstance(settings, str):
         return any(sets_privacy(item, key, folder, depth) for item in settings)
     if ".privacy.level" in key:
         return settings != "none"

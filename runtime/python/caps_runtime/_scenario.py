@@ -6,7 +6,7 @@ import json
 import os
 import re
 import tempfile
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from typing import Any
 
@@ -57,7 +57,7 @@ def toml_value(value: Any, key: str) -> str:
         return repr(value)
     if isinstance(value, (str, int)):
         return json.dumps(value, ensure_ascii=False)
-    if isinstance(value, (list, tuple, range)):
+    if isinstance(value, Sequence) and not isinstance(value, (bytes, bytearray)):
         return "[" + ", ".join(toml_value(item, key) for item in value) + "]"
     if isinstance(value, Mapping):
         items = (

@@ -42,7 +42,7 @@ def main(arguments: list[str]) -> None:
 def _from_config(file: Path) -> torch.nn.Module:
     """Builds the model of a Hugging Face config.json, without downloads or remote code."""
     try:
-        fields = json.loads(file.read_text(), object_hook=_without_code)
+        fields = json.loads(file.read_bytes(), object_hook=_config_value)
     except (OSError, ValueError) as error:
         raise InputError(f"cannot read {file} as JSON: {error}") from None
     if not isinstance(fields, dict) or "model_type" not in fields:
@@ -76,7 +76,10 @@ def _from_config(file: Path) -> torch.nn.Module:
     return model
 
 
-def _without_code(fields: dict[str, Any]) -> dict[str, Any]:
+def _config_value(fields: dict[str, Any]) -> dict[str, Any] | float:
+    """Returns a JSON object without its `_CODE_KEYS`, or the infinity or NaN that it encodes."""
+    if isinstance(text := fields.get("__float__"), str):
+        return float(text)
     return {
         key: value
         for key, value in fields.items()

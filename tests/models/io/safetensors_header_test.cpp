@@ -80,6 +80,8 @@ TEST_CASE("hostile headers get a short error", "[safetensors_header]") {
         == "f: byte 10: expected the end of the header, found byte 0x00");
   CHECK(error_of("\xef\xbb\xbf{}")
         == "f: byte 8: the header must start with '{'");
+  CHECK(parse_header(R"({"__metadata__":null})", "f", 0).metadata.empty());
+  CHECK_THROWS(parse_header(R"({"a":null})", "f", 0));
   CHECK(error_of(R"({"__metadata__":{},"__metadata__":{}})")
         == "f: byte 27: duplicate key '__metadata__'");
 }

@@ -1,5 +1,6 @@
 """The Python API that starts runs and opens their results: `run`, `load` and `Run`."""
 
+import collections
 import functools
 import os
 import re
@@ -76,6 +77,7 @@ def test_values_survive_the_conversion_to_toml():
     settings = {"t": table, "u.v": (np.float64(0.1), np.int64(2), torch.ones(1), Path("file"))}
     parsed = tomllib.loads("\n".join(_scenario.assignments(settings)))
     assert repr(parsed) == repr({"t": table, "u": {"v": [0.1, 2, [1.0], os.path.abspath("file")]}})
+    assert _scenario.toml_value(collections.UserList([{"id": 0}]), "node") == "[{id=0}]"
     with pytest.raises(TypeError, match=r"optimizer\.lr: expected .* found None"):
         caps.run({"optimizer": {"lr": None}})
 
