@@ -16,10 +16,12 @@ namespace caps {
 namespace {
 
 void visit_server_snapshot(state_visitor& visitor, run_snapshot& snapshot) {
-  auto visit_bytes = [&](const std::string& index, std::string& bytes) {
-    visitor.bytes(index, bytes);
+  auto visit_bytes = [&](const std::string& name, auto& bytes) {
+    std::string copy{bytes};
+    visitor.bytes(name, copy);
+    bytes = std::move(copy);
   };
-  visitor.bytes("run", snapshot.run);
+  visit_bytes("run", snapshot.run);
   visit_list(visitor, "nodes", snapshot.nodes, {}, visit_bytes);
   visit_list(visitor, "observed", snapshot.observed, {}, visit_bytes);
 }
