@@ -28,7 +28,7 @@ constexpr size_t count_fields() {
 template <class Record, class Visitor>
 void visit_record_fields(Record& record, Visitor& visitor) {
   constexpr auto count = count_fields<Record>();
-  static_assert(count <= 19, "group some fields in a struct of their own");
+  static_assert(count <= 20, "group some fields in a struct of their own");
 #define CAPS_VISIT_FIELDS(number, ...)                                         \
   if constexpr (count == (number)) {                                           \
     auto& [__VA_ARGS__] = record;                                              \
@@ -53,6 +53,8 @@ void visit_record_fields(Record& record, Visitor& visitor) {
   CAPS_VISIT_FIELDS(17, a, b, c, d, e, f, g, h, i, j, k, l, m, n, o, p, q)
   CAPS_VISIT_FIELDS(18, a, b, c, d, e, f, g, h, i, j, k, l, m, n, o, p, q, r)
   CAPS_VISIT_FIELDS(19, a, b, c, d, e, f, g, h, i, j, k, l, m, n, o, p, q, r, s)
+  CAPS_VISIT_FIELDS(20, a, b, c, d, e, f, g, h, i, j, k, l, m, n, o, p, q, r, s,
+                    t)
 #undef CAPS_VISIT_FIELDS
 }
 
