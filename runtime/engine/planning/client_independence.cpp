@@ -46,8 +46,6 @@ std::optional<std::string> find_client_coupling(const scenario& scenario) {
                           "change which others are online in a round");
   if (std::ranges::any_of(scenario.faults, is_timed))
     return coupling_error("fault", moves_faults);
-  if (scenario.is_elastic())
-    return coupling_error("membership.elastic", moves_faults);
   if (scenario.duration.count() > 0)
     return coupling_error("training.duration",
                           "change the number of rounds and the learning rate",

@@ -48,6 +48,33 @@ at::Tensor first_center(const std::vector<at::Tensor>& values,
   return 2 * models > std::ssize(values) ? weights : zeros;
 }
 
+/// Fails the run because noise at the server needs `client`. In which round a
+/// client is lost depends on the speed of all others.
+void fail_without(role_base& server, node_id client, std::string_view reason) {
+  server.fail(
+    error_code::node_lost,
+    fmt::format("server {} has lost client {}: {}; with noise at the server, "
+                "no round may go without it; continue with `caps_runtime "
+                "resume`, or set privacy.noise_at = \"clients\"",
+                server.node().id(), client, reason));
+}
+
+/// Fails a run with noise at the server if a membership view has removed a
+/// client, or one is `missing`. A client may finish by itself.
+/// @returns whether the run continues
+bool require_all_clients(role_base& server,
+                         const std::vector<node_id>& missing = {}) {
+  if (!awaits_all_clients(server.node().privacy()))
+    return true;
+  for (node_id id = 0; id < server.node().id() && !server.is_finished(); ++id)
+    if (auto peer = server.peers().find(id);
+        (peer == nullptr || !peer->is_closed)
+        && (!server.peers().is_available(id)
+            || std::ranges::binary_search(missing, id)))
+      fail_without(server, id, "it has left the run");
+  return !server.is_finished();
+}
+
 } // namespace
 
 int64_t count_late(const event& replies, const channel& peers) {
@@ -258,7 +285,7 @@ void client_group::gather(std::vector<node_id> clients, std::string handler,
   if (online_ && !owner_.is_finished()
       && (is_pause || node_.availability()->longest_period().count() > 0))
     require_reachable_end();
-  if (privacy_ && owner_.is_finished())
+  if (privacy_ && (owner_.is_finished() || !require_all_clients(owner_)))
     return;
   auto pause = is_pause ? pause_length() : role_base::duration{0};
   if (online_)
@@ -353,6 +380,8 @@ void client_group::discard_stale_uploads(event& replies) const {
 }
 
 void client_group::take_replies(const event& replies) {
+  if (!require_all_clients(owner_, replies.missing))
+    return;
   auto result = replies;
   discard_stale_uploads(result);
   // Only uploads have "@steps". Accept them, and count their training metrics.
@@ -405,6 +434,8 @@ client_group::sample_privately(const std::vector<node_id>& clients,
 /// Begins the round that a snapshot has interrupted again, with a new sample.
 /// The server has released nothing of the old one.
 void client_group::repeat_gathers() {
+  if (!require_all_clients(owner_))
+    return;
   for (auto& [number, pending] : pending_) {
     auto clients = pending.is_pause
                      ? std::vector<node_id>{}
@@ -574,14 +605,8 @@ bool client_group::lose(node_id client, const std::string& reason,
       });
   auto last = fmt::format("{} has lost its last {}, node {}, in round {}: {}",
                           who, whom, client, node_.round() + 1, reason);
-  // In which round a client is lost depends on the speed of all others.
   if (awaits_all_clients(node_.privacy())) {
-    owner_.fail(
-      error_code::node_lost,
-      fmt::format("{} has lost client {}: {}; with noise at the server, no "
-                  "round may go without it; continue with `caps_runtime "
-                  "resume`, or set privacy.noise_at = \"clients\"",
-                  who, client, reason));
+    fail_without(owner_, client, reason);
   } else if (node_.communication().missed_max == 0) {
     owner_.fail(error_code::deadline_passed,
                 fmt::format("{} timed out waiting for {} {}: {}, and "

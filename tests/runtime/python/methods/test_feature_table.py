@@ -235,7 +235,7 @@ scenario is refused, or that the run ends with an error when the protocol tries 
 | `protocol.deadline`, or a deadline, timer or `cancel` in a protocol | no | yes |
 | `[availability]` | no | yes |
 | `[[fault]]`, except for nodes that are Byzantine from the start | no | yes |
-| elastic membership, or continuing without a lost client | no | yes |
+| continuing without a lost client, also with elastic membership | no | yes |
 | `training.duration`, or `[stopping]` with evaluations by time | no | yes |
 | quorums, over-selection, buffers of uploads, sites | no | no |
 | robust aggregation, weights by samples, personal layers | no | no |

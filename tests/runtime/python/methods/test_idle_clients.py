@@ -91,9 +91,7 @@ def test_only_sampled_clients_are_recorded(box, variant):
     saved = clients_in(box, "SELECT node FROM snapshot WHERE kind = 'node'")
     assert saved and saved <= sampled
 
-    # With elastic membership, all clients exist from the start. Noise at the server refuses it.
-    if variant == "privacy":
-        return
+    # With elastic membership, all clients exist from the start.
     train(box, variant, "membership.elastic=true", out="all")
     assert len(clients_with_events(box, "all")) == CLIENTS
     assert results(box, "out") == results(box, "all")

@@ -34,7 +34,7 @@ ALLOWED = [
     ["communication.timeout=adaptive"],
     ["protocol.compressor=top_k"],
     ["protocol.name=fedprox", "protocol.local_steps=3"],
-    ["lr_schedule.warmup=3"],
+    ["lr_schedule.warmup=3", "membership.elastic=true"],
     ["fault=[{kind='byzantine', node=0}]"],
 ]
 #: Settings that would turn a delay into another sum, by the key that the refusal names.
@@ -44,7 +44,6 @@ REFUSED = [
     ("fault", ["fault=[{node=0, at='450ms'}, {node=1, at='450ms'}]"]),
     ("fault", ["fault=[{kind='pause', nodes=[0, 1], at='450ms', duration='100s'}]"]),
     ("fault", ["fault=[{kind='byzantine', nodes=[0, 1], at='450ms'}]"]),
-    ("membership.elastic", ["membership.elastic=true"]),
     ("training.duration", ["training={duration='2s', rounds=0}", "checkpoint.every=1s"]),
     ("evaluation.every", ["evaluation.every=1s", "checkpoint.every=1s", "stopping.patience=1"]),
 ]

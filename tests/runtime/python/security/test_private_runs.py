@@ -10,6 +10,7 @@ import torch
 from safetensors.torch import load_file
 
 import caps_runtime as caps
+from faults.test_recovery import node_processes_of
 from security.test_privacy import (  # noqa: F401
     CLIENTS,
     NO_NOISE,
@@ -72,6 +73,17 @@ def test_resume_continues_from_the_noised_state_of_the_server(lab, settings, fla
     torch.testing.assert_close(
         *(flat(lab.path / out / "4.safetensors") for out in ("out", "whole"))
     )
+
+
+def test_a_lost_process_ends_the_run_if_the_server_adds_the_noise(lab):  # noqa: F811
+    lab.sandbox.environment["CAPS_PYTHON"] = "false"
+    run = lab.sandbox.start(*new_run(*SERVER, "training.rounds=9999", *SLOW), "--processes=2")
+    while counted(lab.path) < 3 and run.poll() is None:
+        time.sleep(0.005)
+    min(node_processes_of(run), key=lambda process: process.pid).kill()  # the server is in the last
+    code, output = lab.sandbox.finish(run)
+    assert code == 5, output
+    assert "has lost client" in output
 
 
 def test_resume_continues_a_protocol_in_python(lab):  # noqa: F811
