@@ -1,6 +1,7 @@
 """What a run with [privacy] keeps in its directory, and how `resume` continues it."""
 
 import json
+import os
 import signal
 import stat
 import time
@@ -80,7 +81,7 @@ def test_a_lost_process_ends_the_run_if_the_server_adds_the_noise(lab):  # noqa:
     run = lab.sandbox.start(*new_run(*SERVER, "training.rounds=9999", *SLOW), "--processes=2")
     while counted(lab.path) < 3 and run.poll() is None:
         time.sleep(0.005)
-    min(node_processes_of(run), key=lambda process: process.pid).kill()  # the server is in the last
+    os.kill(node_processes_of(run)[0], signal.SIGKILL)  # the server is in the last
     code, output = lab.sandbox.finish(run)
     assert code == 5, output
     assert "has lost client" in output
