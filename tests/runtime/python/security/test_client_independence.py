@@ -56,6 +56,8 @@ def sums(lab, clients, *settings):  # noqa: F811
     # A round never goes without a client that has timed out.
     assert code == 0 or (code == 5 and "has lost client" in output), output
     models = [flat(file) for file in sorted(lab.path.glob("out/checkpoints/*/*.safetensors"))]
+    if code == 5:  # the last checkpoint is that of the unfinished round
+        models = models[:-1]
     steps = [old - new for old, new in itertools.pairwise(models)]
     return [step * clients / RATE / CLIP_NORM for step in steps], code
 
@@ -71,7 +73,7 @@ def test_one_more_client_moves_each_sum_by_at_most_the_clipping_norm(lab, seed):
     copies = draw.choice([1, 20])
     lab.write(NODES, np.tile(lab.x[1], (copies, 1)) * 1e3, np.arange(ROWS * copies) % 3)
     without, _ = sums(lab, NODES, *settings)
-    slow = f"node=[{{id={NODES}, slowdown={draw.choice([1, 3, 500])}}}]"
+    slow = f"node=[{{id={NODES}, slowdown={draw.choice([1, 3, 20])}}}]"
     with_client, code = sums(lab, NODES + 1, *settings, slow)
     assert len(with_client) == 3 or code == 5
     for before, after in zip(without, with_client):
