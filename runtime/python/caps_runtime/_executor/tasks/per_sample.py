@@ -86,7 +86,7 @@ def _watching_targets() -> Iterator[dict[float, dict[str, float]]]:
     """
     from opacus.accountants.utils import get_noise_multiplier
 
-    targets = {}
+    targets: dict[float, dict[str, float]] = {}
 
     def note(code: object, offset: int, noise: float) -> None:
         given = sys._getframe(1).f_locals
