@@ -81,7 +81,7 @@ def test_a_lost_process_ends_the_run_if_the_server_adds_the_noise(lab):  # noqa:
     run = lab.sandbox.start(*new_run(*SERVER, "training.rounds=9999", *SLOW), "--processes=2")
     while counted(lab.path) < 3 and run.poll() is None:
         time.sleep(0.005)
-    os.kill(node_processes_of(run)[0], signal.SIGKILL)  # the server is in the last
+    os.kill(node_processes_of(run)[1], signal.SIGKILL)  # it has the clients 1 and 3
     code, output = lab.sandbox.finish(run)
     assert code == 5, output
     assert "has lost client" in output
