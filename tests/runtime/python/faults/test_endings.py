@@ -130,16 +130,16 @@ def test_a_recording_that_cannot_be_copied_is_no_divergence(box):
             cwd=box.path,
             capture_output=True,
             text=True,
-            preexec_fn=lambda: resource.setrlimit(resource.RLIMIT_FSIZE, (200_000, 200_000)),
+            preexec_fn=lambda: resource.setrlimit(resource.RLIMIT_FSIZE, (100_000, 100_000)),
         )
 
-    box.train("s", "training.steps=1000", "evaluation.every=300steps")
+    box.train("s", "training.steps=200", "evaluation.every=60steps")
     before = files_in(box.path / "out")
     # A fork continues without a recording, as a new run does.
-    fork = on_full_disk("fork", "out", "--at=3500", "--out=fork", "--threads=1")
+    fork = on_full_disk("fork", "out", "--at=750", "--out=fork", "--threads=1")
     assert fork.returncode == 0 and "recording stopped" in fork.stderr, fork.stderr
     assert results(box, "fork") == results(box, "out")
-    resume = on_full_disk("resume", "out", "--set=training.steps=1100", "--threads=1")
+    resume = on_full_disk("resume", "out", "--set=training.steps=220", "--threads=1")
     assert resume.returncode == 1 and "out is unchanged" in resume.stderr, resume.stderr
     assert "the run continues" not in resume.stderr
     assert files_in(box.path / "out") == before
