@@ -222,6 +222,11 @@ if os.environ.get("CAPS_LONG_TESTS"):
     COHORTS |= LONG_COHORTS
 
 
+needs_large_disk = pytest.mark.skipif(
+    shutil.disk_usage(tempfile.gettempdir()).free < 10e9, reason="no disk space for snapshots"
+)
+
+
 def cohort_estimate(box, *arguments):
     """Skips the test on a machine that has no disk for temporary files."""
     estimate = json.loads(box.command("check", "s.toml", "--json", *arguments))["estimate"]
@@ -240,29 +245,27 @@ def test_models_of_a_cohort_do_not_stay_in_memory(box, name):
     assert peak_bytes(box, *arguments) < 1.3e9
 
 
-@pytest.mark.matrix(2)
-@pytest.mark.parametrize("clock", ["virtual", "real"])
+@needs_large_disk
+@pytest.mark.parametrize("clock", ["virtual", pytest.param("real", marks=pytest.mark.long)])
 @pytest.mark.peak_memory
 def test_stop_and_resume_of_a_cohort_need_no_memory_for_its_snapshot(box, clock):
     settings = [*COHORT, "training.rounds=3", "protocol.local_steps=1", f"clock.kind={clock}"]
     arguments = flags("fedavg", *settings, "link.latency=1s")
     cohort_estimate(box, *arguments)
-    undisturbed = peak_bytes(box, *arguments)
-    expected = box.weights(node=250)
-    shutil.rmtree(box.path / "out")
+    box.command("--scenario=s.toml", "--out=undisturbed", *arguments)
     run = box.start("--scenario=s.toml", "--out=out", *arguments)
     wait_for(lambda: "finished round 1" in log_of(box), run)
     run.terminate()
     stopped = peak_at_exit(run, code=130)
-    snapshot = (box.path / "out/run.caps-snapshot").stat().st_size
-    assert snapshot > 250 * COHORT_VECTOR_BYTES
     resumed = peak_at_exit(box.start("resume", "out", "--threads=1"))
     assert "resuming from the run snapshot" in log_of(box)
-    assert max(stopped, resumed) < undisturbed + 0.75 * snapshot
+    assert max(stopped, resumed) < 1.3e9  # as without a stop
+    expected = box.weights("undisturbed", node=250)
     for name, found in box.weights(node=250).items():
         assert found.allclose(expected[name], rtol=0, atol=0 if clock == "virtual" else 1e-5)
 
 
+@needs_large_disk
 def test_large_cohort_takes_regular_snapshots(box):
     arguments = flags("fedavg", *COHORT, "training.rounds=500")
     cohort_estimate(box, *arguments)

@@ -191,7 +191,11 @@ def test_restarted_server_does_not_wait_for_finished_workers(sandbox):
 )
 def test_server_that_cannot_recover_leaves_its_last_evaluated_model(sandbox, restarted, cause):
     settings = ["protocol.name=async_sgd", "link.latency=25ms", "training={duration='2s'}"]
-    settings += ["report.html=false", "evaluation.every=800ms", "checkpoint={every='800ms', keep=0}"]
+    settings += [
+        "report.html=false",
+        "evaluation.every=800ms",
+        "checkpoint={every='800ms', keep=0}",
+    ]
     faults = ", ".join(
         f"{{kind='restart', node={node}, at='{at}ms', duration='{lasts}ms'}}"
         for node, (at, lasts) in restarted.items()
