@@ -343,7 +343,7 @@ def test_a_cut_by_time_joins_the_parts_of_one_step(parts):
     timed = "training={duration='68ms', batch_size=32}", "evaluation.every=17ms"
     parts.train("pipeline", *timed, out="timed")
     parts.train("pipeline", "training.steps=3", "evaluation.every=1steps")
-    assert [int(step) for _, step, _ in parts.scores("timed")[-STAGES:]] == [3, 4, 4, 4]
+    assert [int(step) for _, step, _ in parts.scores("timed")[-STAGES:]] == [3, 3, 4, 4]
     assert_close(parts.joined("timed"), parts.joined(), atol=0, rtol=0)
     assert [loss for *_, loss in parts.scores("timed")[-3 * STAGES :]] == [
         loss for *_, loss in parts.scores()

@@ -178,8 +178,8 @@ def test_a_cut_by_time_joins_the_slices_of_one_step(sandbox, slow):
     """One server gets the gradients 10 ms later than the other. A step takes 30 ms in all."""
     edges = ", ".join(f"{{from={worker}, to={slow}, latency='10ms'}}" for worker in range(4))
     common = "nodes.count=4", "protocol={name='sync_sgd', servers=2}", f"edge=[{edges}]"
-    length = "training={duration='115ms', batch_size=20}", "evaluation.every=29ms"
-    sandbox.train("tiny", *common, "checkpoint.every=29ms", *length, out="timed")
+    length = "training={duration='124ms', batch_size=20}", "evaluation.every=31ms"
+    sandbox.train("tiny", *common, "checkpoint.every=31ms", *length, out="timed")
     sandbox.train("tiny", *common, "training={steps=3, batch_size=20}", "evaluation.every=1steps")
     steps = {row["node"]: row["step"] for row in sandbox.metrics("timed")}
     assert (steps[str(slow)], steps[str(9 - slow)]) == ("3", "4")
