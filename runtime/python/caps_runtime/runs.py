@@ -229,7 +229,8 @@ class Run:
     ) -> Run:
         """Continue an interrupted or killed run in its directory and return it, updated.
 
-        An override can only raise "training.steps", "training.rounds" or "training.duration".
+        An override can only raise "training.steps", "training.rounds" or "training.duration", or
+        choose another "model.device".
         The other arguments and the exceptions are those of `run`.
         """
         for cached in ("summary", "metrics", "events"):
