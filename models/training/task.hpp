@@ -237,6 +237,17 @@ bool buffers_are_finite(const task& model, const at::Tensor& buffers);
 struct task_privacy {
   double noise_multiplier = 0;
   double clip_norm = 0;
+  /// What Opacus has chosen the noise for; 0 if the task has set the noise.
+  double target_epsilon = 0;
+  double delta = 0;
+};
+
+/// The validation set that a task brings besides its training set.
+struct task_validation_set {
+  /// Null if it has none.
+  std::shared_ptr<const dataset> data{};
+  /// If each node has its own set, their numbers of consecutive samples.
+  std::vector<int64_t> node_sizes{};
 };
 
 /// A task with the datasets that it accepts.
@@ -249,6 +260,7 @@ struct loaded_task {
   std::optional<task_privacy> privacy{};
   /// The direction of each metric that declares one.
   std::map<std::string, bool> higher_is_better{};
+  task_validation_set validation{};
 };
 
 } // namespace caps

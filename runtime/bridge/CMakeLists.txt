@@ -44,9 +44,10 @@ set(package ${PROJECT_SOURCE_DIR}/runtime/python/caps_runtime)
 set(embed ${PROJECT_SOURCE_DIR}/cmake/caps_embed_executor.cmake)
 set(archive ${CMAKE_CURRENT_BINARY_DIR}/executor_archive.cpp)
 set(executor_files
-  __init__.py devices.py errors.py linux.py
-  data/__init__.py data/datasets.py data/loader.py data/overlap.py
-  data/prefetch.py data/samplers.py data/shard_checks.py data/streams.py
+  __init__.py devices.py errors.py linux.py names.py
+  data/__init__.py data/augmentation.py data/datasets.py data/loader.py
+  data/overlap.py data/prefetch.py data/samplers.py data/shard_checks.py
+  data/streams.py
   evaluation/__init__.py evaluation/accumulator.py
   evaluation/evaluation_dry_run.py evaluation/whole_set.py
   model/__init__.py model/adapters.py model/attributes.py model/buffers.py
@@ -64,7 +65,8 @@ set(executor_files
   protocols/role_link.py
   steps/__init__.py steps/loss_scaling.py steps/training.py
   tasks/__init__.py tasks/device_reports.py tasks/executor.py tasks/functions.py
-  tasks/passes.py tasks/per_sample.py tasks/private_failures.py
+  tasks/interception.py tasks/passes.py tasks/per_sample.py
+  tasks/private_failures.py
   transport/__init__.py transport/arena.py transport/channel.py
   transport/channel_wire.py transport/codec.py
   transport/heap.py

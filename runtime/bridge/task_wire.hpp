@@ -42,6 +42,8 @@ struct settings {
   std::string privacy_level{};
   /// Whether `privacy.noise_at` is "clients".
   bool noises_uploads = false;
+  /// Whether a failed pass of a private run counts as zero, as on a real clock.
+  bool hides_failures = false;
   /// Whether an optimizer may get only a server's or the personal tensors.
   bool splits_optimizer = false;
   /// Whether the nodes are clients, whose optimizers restart in every round.
@@ -50,6 +52,10 @@ struct settings {
   bool saves_frozen = true;
   /// Selects a GPU (see `device_share`), and must not affect results.
   uint64_t device_slot = 0;
+  /// Whether the scenario holds out training samples for validation or testing,
+  /// so that the executor must check that they are not augmented.
+  bool holds_out_validation = false;
+  bool holds_out_tests = false;
 };
 
 /// The reply to `load`.
@@ -100,7 +106,7 @@ struct frozen_tensor {
   std::vector<int64_t> shape{};
 };
 
-/// The training set or the test set.
+/// The training, validation or test set.
 struct split_description {
   int64_t size = 0;
   uint64_t digest = 0;
@@ -140,6 +146,9 @@ struct optimizer_description {
 struct opacus_settings {
   double noise_multiplier = 0;
   double clip_norm = 0;
+  /// See `task_privacy`.
+  double target_epsilon = 0;
+  double delta = 0;
 };
 
 /// The model, data and optimizers that an executor has built. All executors of
@@ -154,6 +163,7 @@ struct description {
   std::vector<frozen_tensor> frozen{};
   std::vector<part> parts{};
   split_description train{};
+  std::optional<split_description> validation{};
   std::optional<split_description> test{};
   loader_description loader{};
   bool has_perplexity = false;

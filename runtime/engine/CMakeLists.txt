@@ -3,6 +3,7 @@ caps_sources(engine GROUP planning
   planning/accountant.cpp
   planning/built_in_components.cpp
   planning/client_data.cpp
+  planning/client_independence.cpp
   planning/communication_setup.cpp
   planning/compression_checks.cpp
   planning/compute_plan.cpp
@@ -37,7 +38,8 @@ caps_sources(engine GROUP planning
   planning/scenario_change.cpp
   planning/step_probe.cpp
   planning/target_plan.cpp
-  planning/training_plan.cpp)
+  planning/training_plan.cpp
+  planning/validation_split.cpp)
 
 caps_sources(engine GROUP execution
   execution/real_compute.cpp
@@ -52,5 +54,7 @@ caps_sources(engine GROUP execution
   snapshots/distributed_snapshot.cpp
   snapshots/observation_log.cpp
   snapshots/run_archive.cpp
+  snapshots/server_snapshot.cpp
   snapshots/sim_snapshotter.cpp
-  snapshots/snapshot_assembler.cpp)
+  snapshots/snapshot_assembler.cpp
+  snapshots/snapshot_storage.cpp)

@@ -5,6 +5,7 @@
 #include "runtime/run/reported_run.hpp"
 
 #include "messages/base/files.hpp"
+#include "messages/base/owner_only.hpp"
 #include "messages/base/safe_paths.hpp"
 #include "runtime/cluster/pki/certificate.hpp"
 #include "runtime/engine/planning/client_data.hpp"
@@ -12,6 +13,9 @@
 #include "runtime/engine/planning/intervals.hpp"
 #include "runtime/engine/planning/membership_plan.hpp"
 #include "runtime/engine/planning/metric_probe.hpp"
+#include "runtime/engine/planning/privacy_ledgers.hpp"
+#include "runtime/engine/snapshots/run_archive.hpp"
+#include "runtime/engine/snapshots/server_snapshot.hpp"
 #include "runtime/os/file_descriptors.hpp"
 #include "runtime/os/json_output.hpp"
 #include "runtime/os/memory_meter.hpp"
@@ -56,6 +60,7 @@
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
+#include <atomic>
 #include <cmath>
 #include <cstdio>
 #include <ranges>
@@ -110,6 +115,20 @@ void check_space_for_weights(const run_plan& plan,
                             human_bytes(free)));
 }
 
+/// Refuses a run that would replace one of its own inputs, such as the weights
+/// of `model.init_from`. It could then be neither resumed nor repeated.
+void check_inputs_remain(const run_plan& plan,
+                         const std::filesystem::path& out) {
+  for (const auto& [key, path] : declared_paths(plan.scenario))
+    // A run writes the copies of its Python files again.
+    if (auto result = find_result(out, path);
+        result && *result->begin() != sources_folder)
+      throw input_error(fmt::format(
+        "{}: {} is a result of the earlier run in {}, which this run would "
+        "replace; choose another --out, or use a copy of the file",
+        key, path, out.string()));
+}
+
 /// Returns the warnings that may appear in the result files. A run with
 /// [privacy] withholds warnings that depend on its samples. The exception is
 /// warnings that start with "privacy: ", which a Python task also raises
@@ -133,8 +152,11 @@ std::vector<std::string> released_warnings(const run_plan& plan,
 /// run, and `original` for any run that restores a snapshot, also a fork.
 class output_committer final : public run_observer {
 public:
-  output_committer(output_directory& folder, const report_options& options)
-    : folder_(folder), options_(options) {}
+  /// @param has_ledger whether training spends a privacy budget for good. The
+  ///   earlier summary would then understate epsilon, and must not return.
+  output_committer(output_directory& folder, const report_options& options,
+                   bool has_ledger)
+    : folder_(folder), options_(options), has_ledger_(has_ledger) {}
 
   void watch(const recorder* recording) { recording_ = recording; }
 
@@ -159,7 +181,8 @@ public:
   void end(const run_end& end) {
     if (!options_.caught_up)
       return;
-    if (end.code == exit_code::interrupted && !has_caught_up())
+    if (end.code == exit_code::interrupted && !has_caught_up()
+        && !(has_ledger_ && is_training_))
       throw error(
         fmt::format(
           "interrupted before the resumed run caught up; {} is unchanged",
@@ -180,6 +203,8 @@ private:
     is_training_ = true;
     if (!options_.caught_up)
       folder_.commit();
+    else if (auto earlier = folder_.earlier(); has_ledger_ && !earlier.empty())
+      remove(pinned_directory{earlier} / "summary.json");
     if (options_.on_training)
       options_.on_training();
   }
@@ -191,6 +216,7 @@ private:
 
   output_directory& folder_;
   const report_options& options_;
+  bool has_ledger_;
   const recorder* recording_ = nullptr;
   /// Whether the nodes run, and any restored history has been reported.
   bool is_training_ = false;
@@ -275,13 +301,12 @@ void watch_run(const run_plan& plan, status_tracker& status) {
 }
 
 /// Returns the scenario's recording options, without an output file.
-recorder_options recording_options(const run_plan& plan) {
+recorder_options recording_options(const run_plan& plan, size_t processes) {
   recorder_options result;
   result.level = parse_recording_level(plan.scenario.recording);
   result.snapshots = intervals_of(plan).snapshots;
   result.budget = plan.scenario.recording_budget;
-  result.run_snapshots = run_snapshot_times_of(plan);
-  result.client_state_bytes = client_state_bytes(plan);
+  plan_run_snapshots(plan, processes, result);
   result.disclosures = plan.training.disclosures;
   return result;
 }
@@ -292,15 +317,20 @@ recorder* add_recorder(const run_plan& plan, const run_settings& settings,
                        const report_options& options,
                        const std::shared_ptr<spdlog::logger>& log,
                        observers& all) {
-  auto recorder_settings = recording_options(plan);
+  auto recorder_settings = recording_options(plan, settings.processes);
   recorder_settings.file = options.out / "run.caps";
-  recorder_settings.on_failure = [log](const std::string& reason) {
+  // A resumed run must not replace the earlier recording with a part of it.
+  auto is_required = std::make_shared<std::atomic<bool>>(!!options.caught_up);
+  recorder_settings.on_failure = [log, is_required](const std::string& reason) {
     check_may_write(); // the cause may be that the directory is gone
+    if (*is_required)
+      return;
     log->error("recording stopped: {}", reason);
     print_diagnostic("error: recording stopped: {}; the run continues\n",
                      reason);
   };
-  if (settings.from != nullptr) {
+  if (settings.from != nullptr
+      && plan.training.disclosures.allows(disclosure::trace)) {
     recorder_settings.original = options.original;
     recorder_settings.after = settings.from->position;
   }
@@ -327,7 +357,14 @@ recorder* add_recorder(const run_plan& plan, const run_settings& settings,
     metadata.meta["warnings"] = json_line(warnings);
   if (options.prefix_length > 0)
     metadata.meta["prefix_length"] = std::to_string(options.prefix_length);
-  return &all.add<recorder>(std::move(recorder_settings), std::move(metadata));
+  auto& result
+    = all.add<recorder>(std::move(recorder_settings), std::move(metadata));
+  if (is_required->exchange(false))
+    if (auto failure = result.outcome().failure; !failure.empty())
+      throw error(fmt::format("{}; resume needs room for a copy of the "
+                              "recording; {} is unchanged",
+                              failure, options.out.string()));
+  return &result;
 }
 
 /// Returns the comment that begins the scenario.toml of a fork. That file has
@@ -432,6 +469,10 @@ void add_weight_writers(const run_plan& plan, const report_options& options,
   const auto& out = options.out;
   auto run_metadata = data_metadata(plan);
   run_metadata["scenario"] = plan.scenario.name;
+  if (run_metadata.contains(data_digest_key)
+      && plan.scenario.task.python.empty())
+    run_metadata[split_seed_key]
+      = std::to_string(plan.scenario.held_out_seed());
   if (plan.facts.has_weights)
     all.watch(all.add<weight_files>(plan, out, run_metadata));
   if (intervals_of(plan).checkpoint > 0 || plan.scenario.checkpoint_best)
@@ -444,6 +485,8 @@ void add_weight_writers(const run_plan& plan, const report_options& options,
 /// nothing if its recording has no usable run snapshot.
 std::optional<int64_t>
 resumed_step(const run_plan& plan, const std::filesystem::path& recording) try {
+  if (auto saved = read_server_snapshot(recording.parent_path()))
+    return step_in(saved->nodes.at(static_cast<size_t>(plan.scenario.nodes)));
   recording_file file{recording};
   auto position = last_run_snapshot_position(file, last_before_stop(file) + 1);
   if (!position)
@@ -467,6 +510,8 @@ std::string describe_resumption(const run_plan& plan,
     return fmt::format(
       "`{}` continues after {} {}", command,
       plan.training.unit == progress_unit::round ? "round" : "step", *step);
+  if (has_privacy_ledger(plan))
+    command += " --from-start";
   return fmt::format("the recording has no run snapshot, so `{}` would start "
                      "from the beginning",
                      command);
@@ -484,7 +529,10 @@ void explain_run_end(const run_plan& plan, const report_options& options,
     if (!options.quiet && !was_canceled)
       print_diagnostic("note: {}\n", text);
   }
-  if (!end.text.empty() && !was_canceled)
+  // In a simulation with [privacy], the node has printed its error itself.
+  auto is_printed = !has_privacy_ledger(plan) && end.text.starts_with("node ")
+                    && end.text.ends_with(withheld_by_privacy);
+  if (!end.text.empty() && !was_canceled && !is_printed)
     print_diagnostic("error: {}\n", end.text);
 }
 
@@ -567,8 +615,8 @@ std::unique_ptr<recorder> make_part_recorder(const run_plan& plan,
                                              const launch_spec& spec) {
   if (spec.part.empty() || !plan.training.disclosures.allows(disclosure::trace))
     return nullptr;
-  auto recorder_settings = recording_options(plan);
   auto processes = spec.placement.processes();
+  auto recorder_settings = recording_options(plan, processes);
   recorder_settings.file = spec.part;
   recorder_settings.part = part_descriptor(
     spec.run, spec.process, processes, spec.placement.nodes_of(spec.process));
@@ -597,13 +645,27 @@ exit_code run_and_report(const run_plan& plan, const run_settings& settings,
 
   // Prepare the directory. Earlier results stay in a backup until
   // `output_committer` sees the nodes run, so a failed start loses nothing.
-  load_client_test_sets(plan);
+  load_held_out_samples(plan);
+  if (options.force && !options.caught_up)
+    check_inputs_remain(plan, out);
   output_directory results{out, options.force};
+  auto has_ledger = has_privacy_ledger(plan);
+  if (has_ledger)
+    restrict_to_owner(out);
   // A resumed run writes these files only at its end. It keeps the earlier ones
   // until then, so that the directory has weights whenever the run is killed.
   if (options.caught_up) {
     results.carry(weight_file_names(plan));
-    results.carry({"summary.json"});
+    if (!has_ledger) // its epsilon would be too small
+      results.carry({"summary.json"});
+  }
+  std::optional<server_snapshot_sink> server_snapshots;
+  if (!plan.training.disclosures.allows(disclosure::trace)
+      && plan.scenario.recording != "off") {
+    server_snapshots.emplace(out, settings.from);
+    results.claim({server_snapshot_name});
+    if (settings.from != nullptr)
+      results.carry({server_snapshot_name});
   }
   check_space_for_weights(plan, out);
   auto longer_runs = time_longer_runs(plan, settings, options);
@@ -614,7 +676,7 @@ exit_code run_and_report(const run_plan& plan, const run_settings& settings,
   memory_meter memory;
   status_tracker all{plan};
   log_plan_warnings(plan, options, *log, all);
-  if (auto text = describe_omitted_snapshots(plan))
+  if (auto text = describe_omitted_snapshots(plan, settings.processes))
     log->info("{}", *text);
   std::optional<privacy_report> privacy;
   if (plan.training.privacy != nullptr
@@ -627,7 +689,7 @@ exit_code run_and_report(const run_plan& plan, const run_settings& settings,
   watch_run(plan, all);
 
   // Add one observer per output. They receive each event in this order.
-  auto& committer = all.add<output_committer>(results, options);
+  auto& committer = all.add<output_committer>(results, options, has_ledger);
   auto recording = add_recorder(plan, settings, options, log, all);
   committer.watch(recording);
   auto& metrics
@@ -681,6 +743,8 @@ exit_code run_and_report(const run_plan& plan, const run_settings& settings,
   // evaluator are part of run snapshots.
   if (recording != nullptr && (recording->wants_events() || settings.parts))
     services.events = recording;
+  if (server_snapshots)
+    services.events = &*server_snapshots;
   auto end = all.assess(execute(services, memory));
 
   // Write the outputs that need the whole run.

@@ -9,6 +9,7 @@
 #include "models/tensor/target_model.hpp"
 #include "runtime/bridge/gpu_reports.hpp"
 #include "runtime/cluster/hosts/cluster_head.hpp"
+#include "runtime/engine/planning/client_independence.hpp"
 #include "runtime/engine/planning/communication_setup.hpp"
 #include "runtime/engine/planning/data_loading.hpp"
 #include "runtime/engine/planning/key_checks.hpp"
@@ -273,7 +274,8 @@ sample_counts samples_of(const run_plan& plan) {
   const auto& streams = plan.data.train->loading().stream_sizes;
   return {streams.empty() ? plan.data.train->size() - held_out
                           : std::reduce(streams.begin(), streams.end()),
-          held_out, plan.data.test ? plan.data.test->size() : 0};
+          std::ssize(plan.result.validation.common.indices),
+          plan.data.test ? plan.data.test->size() : 0};
 }
 
 /// The samples of each class, by node; empty if the classes are unknown.
@@ -641,6 +643,7 @@ exit_code validate_scenario(const run_options& options,
     print_program(plan, options);
     return exit_code::success;
   }
+  require_independent_clients(plan.scenario);
   check_selected_metrics(plan);
   auto classes = count_classes(plan, plan.findings);
   setup.end();
@@ -648,7 +651,8 @@ exit_code validate_scenario(const run_options& options,
     check_placement(plan, *hosts);
   else
     check_memory(plan, options.processes);
-  if (auto text = describe_omitted_snapshots(plan))
+  if (auto text = describe_omitted_snapshots(plan, hosts ? hosts->all().size()
+                                                         : options.processes))
     plan.findings.note(*text);
   if (plan.facts.rounds && plan.facts.rounds->compares_uploads)
     plan.findings.note(

@@ -13,6 +13,8 @@
 #include "runtime/engine/execution/run.hpp"
 #include "runtime/engine/snapshots/sim_snapshotter.hpp"
 
+#include <ATen/ops/empty.h>
+
 #include <caf/send.hpp>
 
 #include <algorithm>
@@ -23,15 +25,12 @@ namespace caps {
 
 namespace {
 
-/// Returns the step count in a serialized node state; 0 for an absent node.
-int64_t step_in(const std::string& state) {
-  int64_t result = 0;
-  if (state == absent_node_state)
-    return result;
-  constexpr auto origin = "the snapshot of a node";
-  state_reader reader{from_safetensors(state, origin), origin};
-  visit_value(reader, "step", result);
-  return result;
+/// Has LibTorch allocate the payloads of restored messages, as it did in the
+/// original run. They then wait in the spill file if the run has one.
+std::shared_ptr<void> allocate_restored_payload(size_t bytes) {
+  auto owner = std::make_shared<at::Tensor>(
+    at::empty({static_cast<int64_t>(bytes)}, at::kByte));
+  return {owner, owner->data_ptr()};
 }
 
 /// Returns the message that a node receives for `pending`.
@@ -76,9 +75,11 @@ private:
 resumed_run::resumed_run(const run_snapshot& state, const run_plan& plan,
                          caf::actor_system& system)
   : state_(state), system_(system),
+    restarts_nodes_(!plan.training.disclosures.allows(disclosure::trace)),
     coordinator_(std::make_shared<coordinator_state>()),
     evaluator_(std::make_shared<evaluator_state>()) {
   check_nodes(state, plan.nodes.size());
+  payload_allocation_scope payloads{allocate_restored_payload};
   auto run = reader_of_run(state);
   visit_value(run, "now", now_);
   visit_due(run, system, due_);
@@ -147,6 +148,7 @@ void resumed_run::restore_nodes(
   auto restore_node = [this, events, outcome](node& restored) {
     std::exception_ptr failure;
     try {
+      payload_allocation_scope payloads{allocate_restored_payload};
       restore(restored, state_);
       if (events != nullptr)
         for (const auto& from : restored.in_neighbors())
@@ -161,6 +163,13 @@ void resumed_run::restore_nodes(
   };
   for (const auto& local : nodes)
     caf::anon_send(local.handle, node_visit{restore_node});
+  // A paused node handles this signal first when the run continues.
+  for (const auto& local : nodes)
+    if (const auto& saved = state_.nodes[static_cast<size_t>(local.id)];
+        restarts_nodes_ && saved != absent_node_state)
+      caf::anon_send(local.handle,
+                     start_training{.elapsed = (now_ - virtual_start).count(),
+                                    .step = step_in(saved)});
   if (virtual_scheduler::of(system_) == nullptr) {
     for (auto& pending : std::exchange(due_, {})) {
       auto to

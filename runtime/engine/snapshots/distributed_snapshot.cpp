@@ -14,6 +14,7 @@
 #include "models/io/state_archive.hpp"
 #include "models/tensor/state_values.hpp"
 #include "runtime/engine/snapshots/run_archive.hpp"
+#include "runtime/engine/snapshots/snapshot_storage.hpp"
 
 #include <caf/actor_clock.hpp>
 
@@ -33,12 +34,14 @@ bool is_lost(const in_flight& item) {
   return item.msg.content.empty() || item.msg.content.cvals()->unique();
 }
 
-/// Whether any link may deliver a message twice.
+/// Whether any link may deliver a traced message twice.
 bool duplicates(const run_plan& plan) {
-  return std::ranges::any_of(plan.nodes, [](const node_config& config) {
-    return std::ranges::any_of(
-      config.links, [](const auto& link) { return link.second.duplicate > 0; });
-  });
+  return plan.training.disclosures.allows(disclosure::trace)
+         && std::ranges::any_of(plan.nodes, [](const node_config& config) {
+              return std::ranges::any_of(config.links, [](const auto& link) {
+                return link.second.duplicate > 0;
+              });
+            });
 }
 
 bool has_required_interval(const event_sink& recorder) {
@@ -217,6 +220,8 @@ bool distributed_snapshot::take(node_id to, const observed_message& message,
 }
 
 void distributed_snapshot::save_node(saved_node saved) {
+  auto bytes
+    = saved.is_settled ? to_snapshot_bytes(*saved.state) : shared_bytes{};
   {
     std::lock_guard lock{mutex_};
     if (enabled_ && saved.number > states_)
@@ -225,7 +230,7 @@ void distributed_snapshot::save_node(saved_node saved) {
       return abandon(saved.number);
     if (!state_ || state_->number != saved.number)
       return;
-    state_->nodes[static_cast<size_t>(saved.id)] = std::move(saved.state);
+    state_->nodes[static_cast<size_t>(saved.id)] = std::move(bytes);
     state_->views[static_cast<size_t>(saved.id)] = saved.view;
     --state_->nodes_missing;
     if (saved.computes)
@@ -302,7 +307,7 @@ void distributed_snapshot::save_head_actor(const char* name, Head& actor_state,
     return abandon(actor_state.gate.number());
   }
   try {
-    state_writer own;
+    snapshot_writer own;
     own.enter(name);
     int64_t elapsed = 0;
     if constexpr (std::is_same_v<Head, evaluator_state>) {
@@ -336,7 +341,7 @@ void distributed_snapshot::save_head_actor(const char* name, Head& actor_state,
     state_->heads.push_back(own.contents());
     state_->has_evaluator |= is_evaluator;
     observed_.push_back(std::move(observed));
-    if (local_node_count_ == 0)
+    if (state_->position == 0) // no event has told the time
       state_->time = std::max(state_->time, elapsed);
   } catch (const std::exception&) {
     abandon_snapshots();
@@ -427,7 +432,7 @@ distributed_snapshot::translate_snapshot(partial_snapshot snapshot) {
                      *own.crash_at});
   // Write the global state with the fields that `sim_snapshotter` uses, so that
   // `resumed_run` can read the snapshots of either clock.
-  state_writer run;
+  snapshot_writer run;
   visit_value(run, "now", now);
   visit_due(run, system_, due);
   // Link state is not saved, so links resample their delays.
@@ -446,7 +451,7 @@ distributed_snapshot::translate_snapshot(partial_snapshot snapshot) {
     result.number = snapshot.number;
     result.elapsed = snapshot.time;
   }
-  result.run = to_safetensors(contents);
+  result.run = to_snapshot_bytes(contents);
   result.nodes = std::move(snapshot.nodes);
   return result;
 }

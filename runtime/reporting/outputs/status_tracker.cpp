@@ -186,6 +186,9 @@ run_end status_tracker::assess(run_end end) const {
     end.text += "\n" + deadlock_advice();
   if (end.code == exit_code::success && !divergence_.empty())
     end = {exit_code::diverged, divergence_};
+  if (end.code == exit_code::success && weight_files_ != nullptr)
+    if (auto text = weight_files_->describe_missing_result())
+      end = {exit_code::lost, *text};
   end.degraded = degraded_;
   end.warnings = warnings_;
   end.excluded_nodes = excluded_nodes();
@@ -280,7 +283,8 @@ void status_tracker::inspect(const run_event& event) {
         finished_.insert(report.stamp.source);
         check_training(report);
         // `version` is the step that produced the model.
-        model_step_ = std::max(report.stamp.version, model_step_.value_or(0));
+        if (!plan_.result.is_joined() || report.stamp.source == no_node)
+          model_step_ = std::max(report.stamp.version, model_step_.value_or(0));
         auto weights = to_tensor(report.weights);
         final_norm_
           = std::max(final_norm_, caps::norm(weights, {0, weights.numel()}));

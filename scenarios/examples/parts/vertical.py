@@ -34,6 +34,7 @@ def task():
     return caps.Task(
         Model(),
         train=lambda node: inputs.chunk(PARTIES, dim=1)[node - 1] if node > 0 else labels,
+        validation=clusters(500, seed=3),
         test=clusters(1000, seed=2),
         parts=lambda node: f"encoders.{node - 1}" if node > 0 else "head",
         aligned=True,
@@ -74,8 +75,10 @@ class Vertical(caps.Protocol):
         node.compute(self.train_encoder, event.received[0], **work, then=self.end_step)
 
     def train_encoder(self, local, values):
-        local.model.encoders[local.id - 1](local.batch).backward(values["gradient"])
-        local.optimizer.step()
+        embedding = local.model.encoders[local.id - 1](local.batch)
+        if embedding.requires_grad:  # unless the encoder is frozen
+            embedding.backward(values["gradient"])
+            local.optimizer.step()
 
     def end_step(self, node, event):
         if node.id == 0:

@@ -56,11 +56,11 @@ caps_pytest_folder(costs
 caps_pytest_folder(extensions
   author_errors capabilities compressors ddp edge_compression example_protocols flops launch
   exact_numbers launch_idioms option_names replies
-  model_functions parts peer_algorithm plugin_crashes
+  model_functions parts peer_algorithm pipeline_patterns plugin_crashes
   protocol_model protocols)
 caps_pytest_folder(faults
-  availability counts late_start losses lost_directory offline_clients planned_faults recovery
-  rejoin resume_locks server_faults slow_hosts stops)
+  availability counts endings late_start leftovers losses lost_directory offline_clients
+  planned_faults random_signals recovery rejoin resume_locks server_faults slow_hosts stops)
 caps_pytest_folder(generated
   feature_pairs generated)
 caps_pytest_folder(methods
@@ -76,9 +76,11 @@ caps_pytest_folder(reports
   columns landscape_figures report report_figures study study_file study_rules
   study_results study_slurm time_curves)
 caps_pytest_folder(security
-  approval noise non_interference policy privacy private_data sensitivity)
+  approval client_independence noise non_interference policy privacy private_data
+  private_runs sensitivity)
 caps_pytest_folder(training
-  data_loading evaluation federated_data gpt gradients loss_scaling metrics
+  compiled_models data_loading evaluation federated_data gpt gradients held_out
+  loss_scaling metrics
   learning_rates steps stopping task_optimizers task_semantics tensor_policies)
 caps_pytest_folder(training
   time_backlog time_cuts time_model time_plan time_schedule time_stragglers)
@@ -106,6 +108,7 @@ caps_pytest(policy_variants ${python} ${here}/security/test_policy_variants.py
   LABELS long REQUIRES python.pip_install)
 set_property(TEST python.peer_algorithm python.policy python.policy_variants python.privacy
   python.approval python.sensitivity python.slow_hosts
+  python.client_independence python.private_runs
   python.capabilities APPEND PROPERTY ENVIRONMENT_MODIFICATION
   CAPS_TEST_ALGORITHMS=set:$<TARGET_FILE:test_algorithms>)
 set_property(TEST python.study APPEND PROPERTY ENVIRONMENT_MODIFICATION

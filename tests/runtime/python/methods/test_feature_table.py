@@ -205,7 +205,7 @@ TASK_FEATURES = [
     ("`[target]`", "target={parameters=1000000}", {0, 1, 2}),
     ("personal or local tensors", "model.tensors={'3.*'='personal'}", {0}),
     ("frozen tensors", "model.tensors={'3.*'='frozen'}", set()),
-    ("elastic membership", "membership.elastic=true", {2}),
+    ("elastic membership", "membership.elastic=true", set()),
     ("redistributed samples", "membership={elastic=true, data='redistribute'}", {1, 2}),
     ("`evaluation.client_holdout`", "evaluation={per_client=true, client_holdout=0.2}", {0, 1, 2}),
     ("`evaluation.rounds`", "evaluation.rounds=1", {0}),
@@ -218,7 +218,28 @@ Most features assume that each node trains the whole model on data of its own. T
 which of them a task can use if it [departs from that](../how_to/parts.md). "No" means
 that the scenario is refused. `Task.parts` also refuses `evaluation.per_client`, and elastic
 membership on a ring. `Task.aligned` with a dataset per node refuses `data.validation` and
-`data.folds`, because no node has whole rows.
+`data.folds`, because no node has whole rows; pass `Task.validation` instead.
+Aligned nodes may pause, but not join or return.
+"""
+
+
+#: security/test_client_independence.py and extensions/test_capabilities.py test these.
+PRIVACY_TEXT = """## Client-level privacy
+
+If the server adds the noise, one client must not
+[change what the others contribute](../how_to/privacy.md#noise-at-the-server). "No" means that the
+scenario is refused, or that the run ends with an error when the protocol tries it.
+
+| feature | noise at the server | noise at the clients |
+|---|---|---|
+| `protocol.deadline`, or a deadline, timer or `cancel` in a protocol | no | yes |
+| `[availability]` | no | yes |
+| `[[fault]]`, except for nodes that are Byzantine from the start | no | yes |
+| elastic membership, or continuing without a lost client | no | yes |
+| `training.duration`, or `[stopping]` with evaluations by time | no | yes |
+| quorums, over-selection, buffers of uploads, sites | no | no |
+| robust aggregation, weights by samples, personal layers | no | no |
+| slow links, message loss, compression, adaptive clipping | yes | yes |
 """
 
 
@@ -275,7 +296,7 @@ def table():
             cells.append(f"no ({number})" if number else works)
         lines.append(f"| {protocol} | {' | '.join(cells)} |")
     notes = [f"{number}. {reason}" for number, (reason, *_) in enumerate(REFUSALS, 1)]
-    return "\n".join([*lines, "", *notes, "", *task_table(), ""])
+    return "\n".join([*lines, "", *notes, "", *task_table(), "", PRIVACY_TEXT])
 
 
 def test_the_published_table_is_current():

@@ -98,6 +98,7 @@ class Silos:
             for name, host in self.hosts.items():
                 token = [] if (host.path / "identity").exists() else ["--token-file=token"]
                 join = ["join", self.address, "--identity=identity", "--threads=1", *token]
+                join += [] if "--trust" in policy else ["--allow-read=."]
                 host.environment["HOME"] = str(host.path)
                 agents[name] = stack.enter_context(host.start(*join, *policy))
                 stack.callback(agents[name].terminate)
@@ -357,8 +358,8 @@ def test_text_shares_the_vocabulary(everything):
         ("data.path=train-2.csv", 3, '"0", "1", "2", expected the classes "1", "2"'),
         ("data.schema=x", 2, "data.schema: malformed"),
         ("data.name=mnist", 2, "cannot be read per node"),
-        ("data.validation=5", 2, "the head would need the nodes' private samples"),
-        ("data.folds=2", 2, "the head would need the nodes' private samples"),
+        ("data.validation=5", 0, " 5 validation"),
+        ("data.folds=2", 0, " 38 validation"),
         ("data.test_fraction=0.2", 2, "all of data.path is the test set"),
         ('membership={elastic=true,data="redistribute"}', 2, "private samples cannot move"),
         ("partition.kind=dirichlet", 0, "data.node_path provides the data of each node"),

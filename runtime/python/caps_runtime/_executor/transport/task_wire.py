@@ -33,11 +33,16 @@ class Settings:
     privacy_level: str = "none"
     #: Whether clients add the noise of differential privacy themselves.
     noises_uploads: bool = False
+    #: Whether a failed pass of a private run counts as zero, as on the real clock.
+    hides_failures: bool = False
     #: Whether an optimizer may get only some of the tensors, as on one of several servers.
     splits_optimizer: bool = False
     is_federated: bool = False
     saves_frozen: bool = True
     device_slot: UInt64 = 0
+    #: Whether the scenario holds out training samples for validation, and for testing.
+    holds_out_validation: bool = False
+    holds_out_tests: bool = False
 
 
 @dataclass
@@ -126,6 +131,9 @@ class OptimizerDescription:
 class OpacusSettings:
     noise_multiplier: float
     clip_norm: float
+    #: What Opacus has chosen the noise for; 0 if the task has set the noise.
+    target_epsilon: float = 0.0
+    delta: float = 0.0
 
 
 @dataclass
@@ -138,6 +146,7 @@ class Description:
     frozen: list[FrozenTensor]
     parts: list[Part]
     train: SplitDescription
+    validation: SplitDescription | None
     test: SplitDescription | None
     loader: LoaderDescription
     has_perplexity: bool
