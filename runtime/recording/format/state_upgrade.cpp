@@ -8,6 +8,7 @@
 #include "actors/observation/run_snapshot.hpp"
 #include "actors/protocols/core/peer_record.hpp"
 #include "messages/base/errors.hpp"
+#include "messages/base/parse_number.hpp"
 #include "messages/types.hpp"
 #include "runtime/os/recording_version.hpp"
 #include "runtime/recording/format/snapshot_fields.hpp"
@@ -144,13 +145,23 @@ void upgrade_compression(snapshot_fields& state) {
     }
 }
 
+/// Returns the receivers of a node's links.
+std::set<node_id> links_of(const snapshot_fields& state) {
+  std::set<node_id> result;
+  for (std::string_view link : state.scopes_of("messages_sent"))
+    if (link.starts_with("to "))
+      if (auto to = parse_number<node_id>(link.substr(3, link.size() - 4)))
+        result.insert(*to);
+  return result;
+}
+
 /// A peer did not save whether its algorithm has called the optimizer and the
 /// average. They only serve to refuse a faulty algorithm in its first step.
 void upgrade_peer(snapshot_fields& state) {
   auto is_peer = state.has_scope("protocol.state.neighbors.latest");
   // Without neighbors, only the handler of its gradient shows the role.
   if (constexpr auto handler = "protocol.computation.value.then.handler";
-      state.has(handler))
+      state.has(handler) && links_of(state).empty())
     is_peer = is_peer || state.bytes(handler) == "exchange";
   if (is_peer)
     for (std::string name : {"optimizer", "average"})
@@ -198,6 +209,11 @@ void upgrade_node(snapshot_fields& state) {
   }
   if (state.has("pending.batch_count"))
     state.set_integer("pending.ends_after", 0);
+  // A server had a link to each client from the start.
+  edit_serialized(state, "added_links", [&](serialized_editor& added) {
+    added.take<std::vector<node_id>>();
+    added.add(links_of(state));
+  });
   upgrade_protocol(state);
 }
 
@@ -250,12 +266,16 @@ void upgrade_report(serialized_editor& field) {
 
 /// The network did not report the progress of slow transfers.
 void upgrade_network(snapshot_fields& state) {
-  constexpr size_t message_bytes = 40;
-  auto old = state.bytes("network.messages");
-  std::string messages;
-  for (size_t i = 0; i < old.size(); i += message_bytes)
-    messages.append(old, i, message_bytes).append(sizeof(duration), '\0');
-  state.set_bytes("network.messages", messages);
+  // Inserts `queued_message::reported_until` into each record of a field.
+  auto widen = [&](const std::string& name, size_t size, size_t offset) {
+    auto old = state.bytes(name);
+    std::string records;
+    for (size_t i = 0; i + size <= old.size(); i += size)
+      records += old.substr(i, size).insert(offset, sizeof(duration), '\0');
+    state.set_bytes(name, records);
+  };
+  widen("network.messages", 40, 40);
+  widen("network.connections", 144, 136);
   state.set_integer("network.next_report.present", 0);
 }
 

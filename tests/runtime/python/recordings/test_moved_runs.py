@@ -16,13 +16,12 @@ FLAGS = "--trust", "--threads=1"
 @pytest.fixture
 def project(sandbox):
     folder = shutil.copytree(PROJECT, sandbox.path / "old")
-    for node in range(4):
-        (folder / f"times-{node}.txt").write_text(f"{node + 1}ms\n")
+    (folder / "times.txt").write_text("0.001\n0.003\n")
     return folder
 
 
 def train(sandbox, *settings, out="old/runs/a"):
-    sandbox.train("old/federated", "compute.trace=old/times-{node}.txt", *settings, out=out)
+    sandbox.train("old/federated", "compute.trace=old/times.txt", *settings, out=out)
 
 
 def test_a_moved_project_verifies_forks_and_resumes(sandbox, project):
