@@ -80,7 +80,18 @@ void add_bandwidth_units(toml::table& scenario) {
       add_unit(&edge);
 }
 
+/// The buffers of a Python model did not end with the attributes of its
+/// modules. The executor takes this option out before it calls the user's
+/// function.
+void omit_attributes(toml::table& scenario) {
+  auto task = scenario["task"];
+  if (auto* options = task["options"].as_table();
+      options != nullptr && !task["python"].value_or(std::string{}).empty())
+    options->insert("_fixed_attributes", true);
+}
+
 void upgrade(toml::table& scenario) {
+  omit_attributes(scenario);
   merge_intervals(scenario);
   add_bandwidth_units(scenario);
 }

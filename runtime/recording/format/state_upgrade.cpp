@@ -138,7 +138,7 @@ void upgrade_compression(snapshot_fields& state) {
   for (const auto& ring : state.scopes_of("ring_has_compressed"))
     state.set_integers(ring + "ring_residuals.quantities.keys", {});
   for (const auto& operation : state.scopes_of("is_compressed"))
-    if (state.has(operation + "appended")
+    if (state.has(operation + "then.handler")
         && state.integer(operation + "is_compressed") != 0) {
       state.set_integer(operation + "residual_scale.present", 1);
       state.set_real(operation + "residual_scale.value", 1);

@@ -138,7 +138,8 @@ class Attributes:
         if not self.numel:
             raise CorruptModelError(
                 f"the model changed '{name}', which may depend on the data and would be released "
-                "without noise; keep it constant, or remove [privacy]"
+                "without noise; keep it constant, or remove [privacy]. A run of schema 9 cannot "
+                "keep such a change either; start a new one with model.init_from"
             )
         if value is None or isinstance(value, (bool, np.bool_)):
             return bytes([_NONE if value is None else _TRUE if value else _FALSE]).ljust(

@@ -84,7 +84,9 @@ class Inventory:
         ]
 
 
-def take_inventory(objective: Objective, dry_run_pass: DryRunPass, is_private: bool) -> Inventory:
+def take_inventory(
+    objective: Objective, dry_run_pass: DryRunPass, is_private: bool, fixes_attributes: bool = False
+) -> Inventory:
     """Classifies the values of a model by dry runs, and leaves them unchanged.
 
     A buffer that looks like a statistic counts as state even if no dry run changes it. With
@@ -134,7 +136,10 @@ def take_inventory(objective: Objective, dry_run_pass: DryRunPass, is_private: b
     caches |= {slot.path for slot in registered if not slot.has_original_shape()}
     unkept = caches | {slot.name for slot in state}
     kept = Attributes(
-        model, trainable, lambda name: name in unkept or is_declared_cache(task, name), is_private
+        model,
+        trainable,
+        lambda name: name in unkept or is_declared_cache(task, name),
+        is_private or fixes_attributes,
     )
     aliased = {*views.values(), *viewed_parameters(trainable)}
     result = Inventory(

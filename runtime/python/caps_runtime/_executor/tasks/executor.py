@@ -66,7 +66,7 @@ from ..transport.heap import DeviceHeap, Heap, VectorHeap
 from ..user_code.determinism import use_deterministic_kernels
 from ..user_code.embedding import process_settings, python_library_for
 from ..user_code.generators import Generators
-from ..user_code.loading import load_task
+from ..user_code.loading import has_fixed_attributes, load_task
 from ..user_code.reproducibility import derive_seed, digest, seed_generators
 from .device_reports import DeviceReports
 from .functions import FunctionCall
@@ -671,7 +671,10 @@ class Executor(RequestHandler):
                 self._optimizers[field] = TaskOptimizer(self._task, field, self._model)
         extra_state = checkpoint.extra_state(plain_state_dict(self._model))
         self._inventory = take_inventory(
-            self._objective, lambda i: self._dry_run_pass(batch(i)), self._privacy_level() != "none"
+            self._objective,
+            lambda i: self._dry_run_pass(batch(i)),
+            self._privacy_level() != "none",
+            has_fixed_attributes(self._settings),
         )
         self._frozen = checkpoint.FrozenTensors(self._model, self._inventory.constants)
         if path:

@@ -21,6 +21,14 @@ from ..errors import TaskError
 from ..transport.task_wire import Settings
 from .sources import SOURCES, is_library_file, source_directory
 
+#: The option by which runtime/scenario/scenario_upgrade.cpp marks the task of a run of schema 9.
+_FIXED_ATTRIBUTES = "_fixed_attributes"
+
+
+def has_fixed_attributes(settings: Settings) -> bool:
+    """Whether the task continues a run whose buffers have no room for the model's attributes."""
+    return _FIXED_ATTRIBUTES in json.loads(settings.options)
+
 
 def load_task(settings: Settings) -> tuple[Task, list[bytes]]:
     """Returns the task, and the source code of its own modules for the task's digest."""
@@ -41,7 +49,9 @@ def load_task(settings: Settings) -> tuple[Task, list[bytes]]:
             f"task.python: {source}:{name} is a library function, expected one that returns a "
             "caps_runtime.Task; an installed module that defines tasks must import caps_runtime"
         )
-    task = function(**json.loads(settings.options))
+    options = json.loads(settings.options)
+    options.pop(_FIXED_ATTRIBUTES, None)
+    task = function(**options)
     _check(task, name)
     # A stored run of a GPU also opens on a machine without one.
     is_stored = bool(SOURCES.run_directory)
