@@ -190,7 +190,8 @@ void declare_resume(CLI::App& app, resume_options& options) {
     ->required();
   add_settings_option(app, options.settings,
                       "Extend the run, also a finished one (training.steps=N, "
-                      "training.rounds=N or training.duration=TIME)");
+                      "training.rounds=N or training.duration=TIME), or choose "
+                      "another model.device");
   add_consent_options(app, options);
   app.add_flag(
     "--from-start", options.from_start,

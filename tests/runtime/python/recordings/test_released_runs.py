@@ -80,7 +80,8 @@ def test_a_finished_run_opens_and_forks(sandbox, runs, name):
         cursor.goto(events // 2)
         assert cursor.position == events // 2
     sandbox.command("fork", runs / name, f"--at={events - 20}", "--out=fork", *FLAGS)
-    assert "boundary" in metadata(sandbox.path / "fork")
+    if name != "server":  # it has kept only its last snapshot, so this fork starts anew
+        assert "boundary" in metadata(sandbox.path / "fork")
     assert_same_results(sandbox.path / "fork", runs / name)
     assert contents(runs / name) == before
 
