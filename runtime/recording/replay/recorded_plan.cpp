@@ -22,6 +22,7 @@
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
+#include <ranges>
 #include <string>
 #include <utility>
 
@@ -135,7 +136,13 @@ run_plan plan_without_events_of(recording_file& file,
   check_node_count(file, loaded.scenario);
   auto plan = make_plan(std::move(loaded), setup);
   check_data_digest(plan, file.meta(data_digest_key).value_or(""), path);
-  if (file.meta("layout") != recording_metadata_of(plan).meta.at("layout"))
+  // A stored run of a compiled model may name its tensors as PyTorch does.
+  auto plain = [](std::string_view layout) {
+    return layout | std::views::split(std::string_view{"_orig_mod."})
+           | std::views::join | std::ranges::to<std::string>();
+  };
+  if (plain(file.meta("layout").value_or(""))
+      != plain(recording_metadata_of(plan).meta.at("layout")))
     throw input_error(fmt::format("{}: the model built from the scenario does "
                                   "not match the recorded parameter layout",
                                   path));

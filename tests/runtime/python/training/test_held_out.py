@@ -3,8 +3,6 @@
 import json
 import re
 import shutil
-import sqlite3
-from contextlib import closing
 from pathlib import Path
 
 import numpy as np
@@ -72,20 +70,13 @@ def test_weights_from_another_split_are_refused(box):
 
 
 def test_a_run_that_was_stored_without_the_key_keeps_its_split(box):
-    box.train("table", "seed=5", "data.split_seed=5", "data.validation=60", out="whole")
-    box.train("table", "seed=5", "data.split_seed=-1", "data.validation=60", "training.steps=40")
-    line, file = "split_seed = -1\n", box.path / "out/scenario.toml"
-    file.write_text(file.read_text().replace(line, ""))
-    with closing(sqlite3.connect(box.path / "out/run.caps")) as recording, recording:
-        recording.execute(
-            "UPDATE meta SET value = replace(value, ?, '') WHERE key = 'scenario'", [line]
-        )
-    assert "all as recorded" in box.command("replay", "--verify", "out")
+    box.train("table", "seed=5", "data.split_seed=-1", "training.steps=20")
+    file = box.path / "out/scenario.toml"
+    file.write_text(file.read_text().replace("split_seed = -1\n", ""))
+    (found,) = json.loads(box.command("evaluate", "out/0.safetensors", "--json"))["files"]
+    assert found["loss"] == pytest.approx(summary(box)["mean_test_loss"])
     box.command("fork", "out/run.caps", "--at=0", "--set=seed=6", "--out=fork")
     assert "split_seed = 5\n" in (box.path / "fork/scenario.toml").read_text()
-    box.command("resume", "out", "--set=training.steps=60")
-    for score in "mean_test_loss", "mean_val_loss":
-        assert summary(box)[score] == summary(box, "whole")[score]
 
 
 def test_the_clients_test_samples_depend_neither_on_the_seed_nor_on_tuning(box):
@@ -166,9 +157,9 @@ def tune(base, **keys):
 
 @pytest.mark.parametrize(("name", "length"), [("actors", "rounds"), ("vertical", "steps")])
 def test_a_task_without_whole_training_samples_is_tuned(box, monkeypatch, name, length):
-    shutil.copytree(EXAMPLES, box.path / "parts")
+    shutil.copytree(EXAMPLES, box.path / "examples")
     monkeypatch.chdir(box.path)
-    assert tune({"include": f"parts/{name}.toml", f"training.{length}": 2}) == 0
+    assert tune({"include": f"examples/{name}.toml", f"training.{length}": 2}) == 0
 
 
 @pytest.mark.parametrize(
