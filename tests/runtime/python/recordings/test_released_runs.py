@@ -122,7 +122,8 @@ def test_their_scenario_runs_again(sandbox, runs):
 def test_a_study_reuses_its_runs(sandbox, runs):
     trial = runs / "study/scaffold/seed-1"
     before = contents(trial)
-    study = "study", runs.parent / "study.toml", "--out", runs / "study"
+    own_split = "--set=data.split_seed=-1"  # today's default holds out other samples
+    study = "study", runs.parent / "study.toml", "--out", runs / "study", own_split
     sandbox.command(*study)
     assert contents(trial) == before
     table = runs.parent / "table.csv"
