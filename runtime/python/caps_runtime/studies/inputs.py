@@ -70,8 +70,6 @@ class Inputs:
         """Return whether the run in `folder`, which may be unfinished, had today's inputs."""
         try:
             earlier, reads = self.scenario_of(folder, scenario), _reads(folder)
-            if "\nsplit_seed = " not in earlier:  # such a run keeps its own split
-                scenario = scenario.replace("\nsplit_seed = 1\n", "\n")
             if _pickled.without_layout(earlier) != _pickled.without_layout(scenario):
                 return False
             files = self._known_inputs(earlier, declared)

@@ -10,13 +10,13 @@ import itertools
 import json
 import re
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
 from .. import _files
-from .._errors import InputError, RunError
+from .._errors import DataError, InputError, RunError
 from .definition import Candidate, Cell, Stopping, Study, folder_names
 from .program import Queries
 from .source import Entry, assigned_values, tomllib
@@ -165,6 +165,15 @@ class Planner:
             ) from None
         return [split]
 
+    @functools.cached_property
+    def _splits_by_run(self) -> bool:
+        """Whether the folder has runs that hold out samples by their own seed, as all then do."""
+        for file in self.folder.glob("**/seed-*/scenario.toml"):
+            with suppress(DataError, ValueError):  # such a run is repeated
+                if _split_seed(_files.read_text(file)) == -1:
+                    return True
+        return False
+
     def _trial(
         self, cell: Cell, settings: tuple[str, ...], seed: int, path: str
     ) -> tuple[Trial, dict[str, Any]]:
@@ -172,6 +181,13 @@ class Planner:
         title = json.dumps(f"{self.study.name} {cell.name}", ensure_ascii=False)
         settings = (f"name={title}", *settings, f"seed={seed}")
         scenario = self.queries.scenario(cell.base, settings)
+        if (
+            self._splits_by_run
+            and "data.split_seed" not in assigned_values(settings)
+            and _split_seed(scenario["toml"]) == 1  # the default
+        ):
+            settings = (*settings, "data.split_seed=-1")
+            scenario = self.queries.scenario(cell.base, settings)
         trial = Trial(
             name=f"{cell.name} seed {seed}",
             cell=cell,
@@ -185,6 +201,12 @@ class Planner:
             is_selected=self.options.selects(cell),
         )
         return trial, scenario
+
+
+def _split_seed(scenario: str) -> int | None:
+    """Return `data.split_seed` of a resolved scenario; -1 if it was stored without that key."""
+    data = tomllib.loads(scenario).get("data")
+    return data.get("split_seed", -1) if isinstance(data, dict) else None
 
 
 @contextmanager

@@ -122,8 +122,7 @@ def test_their_scenario_runs_again(sandbox, runs):
 def test_a_study_reuses_its_runs(sandbox, runs):
     trial = runs / "study/scaffold/seed-1"
     before = contents(trial)
-    own_split = "--set=data.split_seed=-1"  # today's default holds out other samples
-    study = "study", runs.parent / "study.toml", "--out", runs / "study", own_split
+    study = "study", runs.parent / "study.toml", "--out", runs / "study"
     sandbox.command(*study)
     assert contents(trial) == before
     table = runs.parent / "table.csv"
