@@ -1,5 +1,5 @@
 # Provides dependencies from conda-forge: the toolchain with the C++ libraries,
-# of which it builds the two that conda-forge lacks, and a Python with PyTorch.
+# of which it builds three from source, and a Python with PyTorch.
 # Sourced by bootstrap, whose functions and variables it uses.
 
 # setup_script(name [arguments]): runs cmake/name.py. RHEL 8 may have only the
@@ -62,6 +62,15 @@ install_caf() {
     && ninja -C build install && cp LICENSE "$1/share/licenses/caf"
 }
 
+# conda-forge's jemalloc finds its thread-local state through the loader. That
+# of glibc 2.39 calls `free` there after CUDA is loaded, and never returns.
+install_jemalloc() {
+  sed -i 's/std::__throw_bad_alloc()/throw std::bad_alloc()/' src/jemalloc_cpp.cpp
+  ./configure --prefix="$1" --enable-initial-exec-tls --disable-stats \
+    && make -j2 EXTRA_CFLAGS=-g0 install_lib_shared install_include \
+    && cp COPYING "$1/share/licenses/jemalloc"
+}
+
 install_libcsv() {
   "$CC" -O2 -fPIC -shared -Wl,-soname,libcsv.so.3 -o "$1/lib/libcsv.so.3" libcsv.c \
     && ln -sf libcsv.so.3 "$1/lib/libcsv.so" && cp csv.h "$1/include" \
@@ -81,6 +90,7 @@ use_toolchain() {
   refuse_spaces "$prefix"
   setup_script conda_environment "$prefix" --file "$root/cmake/toolchain.yml"
   activate_conda "$prefix"
+  build_from_archive jemalloc "$prefix"
   build_from_archive libcsv "$prefix"
   build_from_archive caf "$prefix" -O2
   [[ -L $release/tools ]] || { rm -rf "$release/tools" && ln -s toolchain/bin "$release/tools"; }

@@ -37,6 +37,11 @@ ARCHIVES = {
         ["094d3928be84192f9bb88f33ff2cfeef692db8ff1da67763f52318fbda5a2fd4"],
         "dataset-fashion-mnist",
     ),
+    "jemalloc": Archive(
+        "https://github.com/jemalloc/jemalloc/releases/download/5.3.0/jemalloc-5.3.0.tar.bz2",
+        ["2db82d1e7119df3e71b7640219b6dfe84789bc0537983c3b7ac4f7189aecfeaa"],
+        "jemalloc",
+    ),
     "libcsv": Archive(
         "https://downloads.sourceforge.net/project/libcsv/libcsv/libcsv-3.0.3/libcsv-3.0.3.tar.gz",
         [

@@ -1,6 +1,6 @@
 # The compiler and the C++ libraries, which ./bootstrap installs in
-# build/toolchain. conda.sh adds CAF and libcsv. LibTorch is not among them: it
-# comes from the PyTorch of an interpreter.
+# build/toolchain. conda.sh adds CAF, jemalloc and libcsv. LibTorch is not among
+# them: it comes from the PyTorch of an interpreter.
 channels:
   - conda-forge
   - nodefaults
@@ -19,8 +19,7 @@ dependencies:
   - cli11=2.7
   - fmt=12.1
   - spdlog=1.17
-  # The memory allocator, and header libraries.
-  - jemalloc=5.3
+  # Header libraries.
   - libboost-headers=1.91
   # Dataset downloads, custom datasets, and TLS.
   - libcurl=8.21.0=hcf29cc6_1 # without ICU, which would add 15 MB to the wheel

@@ -26,7 +26,7 @@ SYSTEM_PATHS = {
     b"": b"/nonexistent",
 }
 #: Libraries that conda.sh builds from source, so no conda package holds their licenses.
-UNPACKAGED = ("caf", "libcsv")
+UNPACKAGED = ("caf", "jemalloc", "libcsv")
 
 
 def fail(message):

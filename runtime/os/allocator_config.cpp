@@ -10,16 +10,6 @@
 // its size. It expects to return that block to the kernel, which ours never
 // does. Merged small blocks would thus never be reused, so lift that limit.
 
-#include <cstdlib>
-
-#include <malloc.h>
-
 extern "C" {
 const char* malloc_conf = "dirty_decay_ms:-1,lg_extent_max_active_fit:64";
-
-// conda-forge's jemalloc lacks this function, so its `free` would receive
-// blocks of the C library.
-void* aligned_alloc(size_t alignment, size_t size) noexcept {
-  return ::memalign(alignment, size);
-}
 }

@@ -73,4 +73,7 @@ if(NOT CAPS_SANITIZE)
     ENVIRONMENT MALLOC_CONF=confirm_conf:true
     PASS_REGULAR_EXPRESSION
     "Set conf value: dirty_decay_ms:-1.*Set conf value: lg_extent_max_active_fit:64")
+  # It must not call the loader; see install_jemalloc in cmake/conda.sh.
+  add_test(NAME checks.allocator_tls COMMAND ${CMAKE_NM} --dynamic $<TARGET_FILE:caps::jemalloc>)
+  set_tests_properties(checks.allocator_tls PROPERTIES FAIL_REGULAR_EXPRESSION __tls_get_addr)
 endif()
