@@ -60,7 +60,6 @@ def influence(sandbox):
         "task.options.dtype=float64",
         "task.options.dtype=bfloat16",
         "task.autocast=bfloat16",
-        "task.options.reaction=skip",
     ],
 )
 def test_a_row_that_overflows_in_a_task_counts_as_zero(sandbox, train, setting):
@@ -69,7 +68,7 @@ def test_a_row_that_overflows_in_a_task_counts_as_zero(sandbox, train, setting):
 
 
 @pytest.mark.matrix(2)
-@pytest.mark.parametrize("reaction", ["raise", "exit"])
+@pytest.mark.parametrize("reaction", ["raise", "exit", "skip"])
 def test_on_the_real_clock_an_exception_counts_as_zero(sandbox, train, reaction):
     train(TASK)
     expected = {name: tensor.clone() for name, tensor in sandbox.weights(node=2).items()}
