@@ -75,10 +75,12 @@ void take_validation_samples(const scenario& scenario, data_plan& plan) {
   if (std::ssize(taken) < std::max<int64_t>(scenario.validation, 1))
     throw input_error(fmt::format(
       "{}: only {} of the {} training samples can be held out, because each "
-      "node keeps at least one; hold out fewer samples, or give a Python task "
-      "its own Task.validation",
-      scenario.folds > 0 ? "data.fold" : "data.validation", taken.size(),
-      size));
+      "node keeps at least one{}; hold out fewer samples, or give a Python "
+      "task its own Task.validation",
+      scenario.folds > 0 ? "data.fold" : "data.validation", taken.size(), size,
+      plan.client_tests.held_out.empty()
+        ? ""
+        : " and evaluation.client_holdout takes others"));
   if (scenario.folds == 0)
     taken.resize(static_cast<size_t>(scenario.validation));
   std::ranges::sort(taken);
