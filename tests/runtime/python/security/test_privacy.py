@@ -479,7 +479,8 @@ def test_epsilon_is_unknown_after_a_resume_without_the_ledger(lab):
     lab.train(*SAMPLE, *STUDY, "training.steps=3", "privacy.noise_multiplier=1")
     (lab.path / "state/caps/privacy/study.ledger").unlink()
     lab.sandbox.environment["CAPS_PYTHON"] = sys.executable
-    assert "epsilon unknown" in lab.sandbox.command("resume", "out", "--set=training.steps=5")
+    output = lab.sandbox.command("resume", "out", "--set=training.steps=5", "--from-start")
+    assert "epsilon unknown" in output
     assert lab.summary()["epsilon"] is None
 
 
