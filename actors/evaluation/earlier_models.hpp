@@ -1,5 +1,6 @@
 #pragma once
 
+#include "actors/node/node_config.hpp"
 #include "messages/types.hpp"
 
 #include <caf/fwd.hpp>
@@ -18,9 +19,6 @@ class state_visitor;
 /// which waits here until the reports of the others have arrived.
 class earlier_models {
 public:
-  /// The position of a report that holds only an earlier model.
-  static constexpr int64_t position = -1;
-
   void add(const evaluation_report& model);
 
   /// Takes the `reports` back to the last step that all of them have completed,

@@ -81,7 +81,7 @@ void evaluation_queue::when_handled(F f) {
 void evaluation_queue::add(evaluation_report report) {
   if (is_flushed_)
     return; // from an abandoned node
-  if (report.position == earlier_models::position) {
+  if (report.position == earlier_model_position) {
     last_models_.add(report, *training_);
     return caf::anon_send(evaluator_, std::move(report));
   }

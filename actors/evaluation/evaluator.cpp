@@ -58,7 +58,7 @@ cut_collector& evaluator_state::cuts() {
 }
 
 void evaluator_state::take(evaluation_report report) {
-  if (report.position == earlier_models::position)
+  if (report.position == earlier_model_position)
     return parts.earlier.add(report);
   if (!report.privacy_events.empty())
     parts.config.observer->notify(

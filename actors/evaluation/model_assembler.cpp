@@ -19,7 +19,7 @@ model_assembler::add(const evaluation_report& report,
   auto source = report.stamp.source;
   auto is_server
     = std::ranges::contains(training.servers, source, &server_slice::server);
-  if (report.position == earlier_models::position) {
+  if (report.position == earlier_model_position) {
     if (is_server)
       earlier_slices_.add(report);
     return result;

@@ -295,4 +295,7 @@ node_config complete(node_config config, const node_environment& environment);
 std::vector<int64_t> shard_weights(const training_config& training,
                                    std::vector<int64_t> sizes);
 
+/// The position of an `evaluation_report` that holds only an earlier model.
+inline constexpr int64_t earlier_model_position = -1;
+
 } // namespace caps

@@ -11,7 +11,6 @@
 
 #include "actors/node/node_reporter.hpp"
 
-#include "actors/evaluation/earlier_models.hpp"
 #include "actors/node/payload_tensor.hpp"
 #include "actors/node/privacy_budget.hpp"
 #include "messages/base/errors.hpp"
@@ -171,7 +170,7 @@ void node_reporter::send_earlier_model(const caf::actor& to,
   earlier.weights = to_payload(model->weights);
   earlier.buffers = all_buffers_of(*model);
   earlier = disclosures_.release(std::move(earlier));
-  earlier.position = earlier_models::position;
+  earlier.position = earlier_model_position;
   if (earlier.has_model())
     caf::anon_send(to, std::move(earlier));
 }

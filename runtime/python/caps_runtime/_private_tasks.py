@@ -27,7 +27,7 @@ class Held:
         weakref.finalize(self, file.close)
         file.write(data)
         file.flush()
-        self.path = f"/proc/{os.getpid()}/fd/{file.fileno()}"
+        self.path = linux.path_for_other_processes(file.fileno())
 
 
 _HELD: weakref.WeakValueDictionary[str, Held] = weakref.WeakValueDictionary()
