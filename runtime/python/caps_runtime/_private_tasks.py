@@ -18,6 +18,8 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
+from ._executor import linux
+
 
 class Held:
     """A pickle that executors can load from `path` as long as this object exists."""
