@@ -25,7 +25,7 @@ std::optional<double> follow_rate(double& last, const scheduled_rate& rate) {
   constexpr double rate_min = 1e-10;
   auto current = std::max(rate.current, rate_min);
   auto before = std::exchange(last, current);
-  auto scale = before > 0 ? before / current : 1;
+  auto scale = std::isnan(before) ? 1 : before / current;
   // A residual that has grown at a low rate would still be in the momentum when
   // the schedule restarts, and be applied at many times its size.
   return rate.may_amplify ? std::min(scale, 1.0) : scale;
