@@ -14,8 +14,12 @@ namespace caps {
 namespace {
 
 std::optional<double> follow_rate(double& last, const scheduled_rate& rate) {
-  if (rate.current == 0)
+  // `last` is 0 if no rate is known, and negative if all rates so far were 0.
+  if (rate.current == 0) {
+    if (last == 0)
+      last = -1;
     return std::nullopt;
+  }
   // After a snapshot without rates, a server's rate is unknown until it
   // replies.
   if (std::isnan(rate.current))
@@ -25,7 +29,7 @@ std::optional<double> follow_rate(double& last, const scheduled_rate& rate) {
   constexpr double rate_min = 1e-10;
   auto current = std::max(rate.current, rate_min);
   auto before = std::exchange(last, current);
-  auto scale = std::isnan(before) ? 1 : before / current;
+  auto scale = before == 0 ? 1 : std::max(before, 0.0) / current;
   // A residual that has grown at a low rate would still be in the momentum when
   // the schedule restarts, and be applied at many times its size.
   return rate.may_amplify ? std::min(scale, 1.0) : scale;

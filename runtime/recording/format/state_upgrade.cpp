@@ -132,8 +132,7 @@ void upgrade_compression(snapshot_fields& state) {
       auto fields = fmt::format("{}streams.{}.fields.", codec, to);
       for (int i = 0; state.has(fields + std::to_string(i)); ++i)
         for (auto rate : {"inner_rate", "outer_rate"})
-          state.set_real(fmt::format("{}{}.{}", fields, i, rate),
-                         std::numeric_limits<double>::quiet_NaN());
+          state.set_real(fmt::format("{}{}.{}", fields, i, rate), 0);
     }
   }
   for (const auto& ring : state.scopes_of("ring_has_compressed"))
