@@ -6,7 +6,7 @@ include(GNUInstallDirs)
 include(CMakePackageConfigHelpers)
 
 set(caps_headers ${CMAKE_INSTALL_INCLUDEDIR}/caps)
-set(caps_package ${CMAKE_INSTALL_LIBDIR}/cmake/caps)
+set(caps_package lib/cmake/caps)
 
 # This component is the part that goes into the wheel.
 install(TARGETS caps_runtime_program COMPONENT runtime)
@@ -37,7 +37,8 @@ install(FILES ${PROJECT_BINARY_DIR}/document.zsh
 
 install(CODE "
   include(\"${CMAKE_CURRENT_LIST_DIR}/caps_plugin_headers.cmake\")
-  caps_install_plugin_headers(\"${PROJECT_SOURCE_DIR}\" \"${caps_headers}\")")
+  caps_install_plugin_headers(\"${PROJECT_SOURCE_DIR}\" \"${caps_headers}\")"
+  COMPONENT runtime)
 
 configure_package_config_file(cmake/caps-config.cmake.in caps-config.cmake
   INSTALL_DESTINATION ${caps_package} PATH_VARS caps_headers)
@@ -50,4 +51,9 @@ install(FILES
   cmake/caps_plugin.cmake
   cmake/caps_torch.cmake
   cmake/find_torch.py
-  DESTINATION ${caps_package})
+  DESTINATION ${caps_package} COMPONENT runtime)
+file(CONFIGURE OUTPUT caps_build.cmake @ONLY CONTENT [[
+set(CAPS_PYTHON "@CAPS_PYTHON@")
+set(CAPS_TOOLCHAIN "@CAPS_TOOLCHAIN@")
+]])
+install(FILES ${CMAKE_CURRENT_BINARY_DIR}/caps_build.cmake DESTINATION ${caps_package})

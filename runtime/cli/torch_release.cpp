@@ -20,7 +20,6 @@ namespace {
   ::dlinfo(::dlopen("libc10.so", RTLD_LAZY | RTLD_NOLOAD), RTLD_DI_LINKMAP,
            static_cast<void*>(&library));
   auto folder = std::filesystem::path{library->l_name}.parent_path();
-  // The wheel has its own LibTorch, without headers.
   std::ifstream header{folder / "../include/torch/headeronly/version.h"};
   std::string text;
   if (!std::getline(header, text, '\0')

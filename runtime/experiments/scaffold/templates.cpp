@@ -343,6 +343,7 @@ python = "protocol.py:@Name@Protocol"
 
 const char* const cpp_commands
   = R"sh(  # Once, in the runtime's clone: cmake --install build --prefix ~/caps
+  # If pip installed the runtime, skip that, and type caps_cmake for cmake.
   cmake -B build -DCMAKE_PREFIX_PATH=~/caps
   cmake --build build
   caps_runtime compare scenario.toml baseline.toml
