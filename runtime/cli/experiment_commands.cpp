@@ -148,6 +148,7 @@ void declare_study_trial(CLI::App& app, trial_options& options) {
   app.add_option("--channel", options.channel)->required();
   app.add_option("--out", options.out)->required();
   app.add_option("--metric", options.metric);
+  app.add_option("--callback", options.callback_fd);
   app.add_flag("--resume", options.resume);
   app.add_option("--jobs", options.jobs)->check(CLI::PositiveNumber);
   app.add_option("--job", options.job);

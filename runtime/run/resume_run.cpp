@@ -27,6 +27,7 @@
 #include "runtime/reporting/report/run_summary.hpp"
 #include "runtime/run/execution.hpp"
 #include "runtime/run/reported_run.hpp"
+#include "runtime/run/row_callbacks.hpp"
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
@@ -303,6 +304,8 @@ exit_code resume_run(const resume_options& options,
     resume_point += fmt::format(", in one process (originally {})", *processes);
   if (!options.quiet && !options.json)
     print("{}: {}\n", file.path().string(), resume_point);
+
+  row_callbacks callbacks{options.callback_fd, settings, reports};
 
   // A real-clock run continues from the snapshot. A simulation first repeats
   // the recorded events after the snapshot, and compares them with the

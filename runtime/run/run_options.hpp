@@ -39,6 +39,9 @@ struct execution_options : placement_options {
   std::optional<uint16_t> metrics_port;
   /// Receives the run's events and may cancel it; may be null.
   external_observer* extra_observer = nullptr;
+  /// Descriptor of a `json_channel` that receives each row of metrics.csv and
+  /// answers whether to end the run; -1 for none.
+  int callback_fd = -1;
 };
 
 /// Selects a scenario, where it runs and where its results go.
@@ -57,9 +60,6 @@ struct run_options : execution_options {
   bool force = false;
   /// Show the run in the browser viewer.
   bool viewer = false;
-  /// Descriptor of a `json_channel` that receives each row of metrics.csv and
-  /// answers whether to end the run; -1 for none.
-  int callback_fd = -1;
 
   /// In a node process: the inherited descriptor of its `launch_spec`.
   int launch_spec_fd = -1;

@@ -13,7 +13,6 @@
 #include "runtime/engine/planning/metric_probe.hpp"
 #include "runtime/engine/planning/node_data.hpp"
 #include "runtime/engine/planning/privacy_plan.hpp"
-#include "runtime/os/json_channel.hpp"
 #include "runtime/os/setup_phase.hpp"
 #include "runtime/os/standard_streams.hpp"
 #include "runtime/recording/store/recording_level.hpp"
@@ -21,10 +20,10 @@
 #include "runtime/reporting/viewer/viewer.hpp"
 #include "runtime/run/execution.hpp"
 #include "runtime/run/reported_run.hpp"
+#include "runtime/run/row_callbacks.hpp"
 #include "runtime/scenario/access_policy.hpp"
 #include "runtime/scenario/source_files.hpp"
 
-#include <atomic>
 #include <optional>
 #include <utility>
 
@@ -85,19 +84,7 @@ exit_code run_head_process(const run_options& options,
                                  : options.out;
   reports.out = out;
   settings.parts = plan_recording_parts(plan, settings.processes, out);
-
-  // A Python caller can end the run early, through callbacks that receive each
-  // row of metrics.csv. Waiting for the answer makes the stop deterministic.
-  json_channel callbacks{options.callback_fd};
-  std::atomic<bool> finish_requested = false;
-  if (options.callback_fd >= 0) {
-    settings.finish_requested = &finish_requested;
-    reports.on_row = [&](const auto& row) {
-      callbacks.send(row);
-      if (callbacks.receive() == "true")
-        finish_requested = true;
-    };
-  }
+  row_callbacks callbacks{options.callback_fd, settings, reports};
 
   // Train. `run_and_report` first moves earlier results aside, so the viewer
   // cannot open the recording of an earlier run.

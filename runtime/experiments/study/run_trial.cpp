@@ -92,6 +92,7 @@ exit_code resume_or_start_trial(const trial_options& options,
     resume.threads = threads;
     resume.quiet = true;
     resume.extra_observer = observer.get();
+    resume.callback_fd = options.callback_fd;
     // The directory may be somebody else's; only the study's code is trusted.
     auto cautious = registry;
     cautious.policy = trust_code_in(text);

@@ -33,6 +33,7 @@ struct trial_options : run_options {
 /// may not be finite) and waits for a line. Anything but `true` stops the run
 /// as if it were interrupted. If the run throws `error`, as when it cannot
 /// start, sends the text as `error` and returns its exit code.
+/// `options.callback_fd` may be the same channel.
 exit_code run_trial(const trial_options& options, const components& registry);
 
 } // namespace caps
