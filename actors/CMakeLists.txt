@@ -195,6 +195,7 @@ caps_sources(actors GROUP node
   node/training_state.cpp
   node/transfer_watch.cpp
   node/view_tracker.cpp
+  node/work_tracker.cpp
   observation/event_sink.cpp
   observation/metric_columns.cpp
   observation/metric_set.cpp

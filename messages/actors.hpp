@@ -6,6 +6,7 @@
 #include "messages/run_control.hpp"
 #include "messages/traced_message.hpp"
 #include "messages/types.hpp"
+#include "messages/work_report.hpp"
 
 #include <caf/fwd.hpp>
 #include <caf/replies_to.hpp>
@@ -30,6 +31,8 @@ using coordinator_actor = caf::typed_actor<
   caf::reacts_to<node_event>,
   // Forwards protocol metrics to the observer.
   caf::reacts_to<node_metrics>,
+  // Forwards the report to the observer.
+  caf::reacts_to<work_report>,
   // Receives a node's answer to a `model_request`.
   caf::reacts_to<evaluation_report>,
   // Receives a node's snapshot marker.

@@ -7,6 +7,7 @@
 #include "messages/tensor_payload.hpp"
 #include "messages/traced_message.hpp"
 #include "messages/types.hpp"
+#include "messages/work_report.hpp"
 
 #include <caf/type_id.hpp>
 
@@ -22,6 +23,7 @@ CAF_BEGIN_TYPE_ID_BLOCK(caps_messages, first_custom_type_id)
   CAF_ADD_TYPE_ID(caps_messages, (caps::worker_lost))
   CAF_ADD_TYPE_ID(caps_messages, (caps::metric_value))
   CAF_ADD_TYPE_ID(caps_messages, (caps::node_metrics))
+  CAF_ADD_TYPE_ID(caps_messages, (caps::work_report))
   CAF_ADD_TYPE_ID(caps_messages, (caps::edge_record))
   CAF_ADD_TYPE_ID(caps_messages, (caps::node_report))
   CAF_ADD_TYPE_ID(caps_messages, (caps::node_event))

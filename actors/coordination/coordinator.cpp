@@ -522,6 +522,11 @@ coordinator_actor::behavior_type coordinator(coordinator_pointer self,
         self->state.config.observer->notify(metrics);
       });
     },
+    [self](const work_report& report) {
+      receive_report(self, report, [self](const work_report& work) {
+        self->state.config.observer->notify(work);
+      });
+    },
     [self](evaluation_report& model) {
       auto& state = self->state;
       state.silent_seconds = 0;

@@ -40,6 +40,8 @@ void gradient_delivery::count(const gradient_job& job,
                 && (!job.function || job.function->result.has_stepped
                     || job.summary.samples > 0);
   parts_.batches.add_computation(elapsed, trains ? job.batch_count : 0);
+  if (!job.only_evaluates && parts_.config.duties.has_data)
+    parts_.reporter.work().add_computation(elapsed);
   if (trains && parts_.config.duties.has_data)
     parts_.batches.add(summary_of(job));
   else if (trains)

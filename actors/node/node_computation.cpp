@@ -121,6 +121,7 @@ std::optional<std::string> node_computation::complete() {
     elapsed = std::min(elapsed, job->modeled_time);
   if (std::exchange(program_work_, std::nullopt)) {
     parts_.batches.add_computation(elapsed, /*batches=*/0);
+    parts_.reporter.work().add_computation(elapsed);
     parts_.protocol->process_gradient({});
     return std::nullopt;
   }

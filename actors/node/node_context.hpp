@@ -8,6 +8,7 @@
 #include "messages/base/random_stream.hpp"
 #include "messages/error_code.hpp"
 #include "messages/protocol_message.hpp"
+#include "messages/work_report.hpp"
 #include "models/optim/optimizer.hpp"
 #include "models/optim/scheduled_rate.hpp"
 #include "models/tensor/parameter_vector.hpp"
@@ -275,6 +276,10 @@ public:
   /// @param correct the correctly classified samples; 0 for regression
   virtual void count_gradient(double loss, int64_t correct, int64_t samples)
     = 0;
+
+  /// At a server: reports what has become of the work of a worker or client.
+  /// The steps of a `late` update do not count toward the run's goodput.
+  virtual void count_contribution(const contribution&) {}
 
   // -- programs (`protocol_factory::program`) ---------------------------------
 

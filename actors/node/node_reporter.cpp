@@ -67,6 +67,7 @@ void node_reporter::visit_state(state_visitor& visitor) {
   visit_value(visitor, "reported", reported_);
   visit_value(visitor, "unreported_steps", unreported_steps_);
   visit_value(visitor, "snapshot_time", snapshot_time_);
+  work_.visit_state(visitor, messenger_.system());
   if (environment_.times.has_interval()) {
     visit_value(visitor, "reported_activity", reported_activity_);
     visit_value(visitor, "reported_spent_budget", has_reported_spent_budget_);
@@ -320,6 +321,7 @@ void node_reporter::send_round_if_due() {
 }
 
 void node_reporter::send_offline() {
+  work_.discard_computations();
   caf::anon_send(evaluator_, node_offline{next_stamp()});
 }
 
@@ -353,8 +355,20 @@ bool node_reporter::is_progress_due() const {
 void node_reporter::count_steps(int64_t steps) {
   // The steps of a server are versions of its model.
   if (config_.role != node_role::parameter_server
-      && disclosures_.allows(disclosure::participation))
+      && disclosures_.allows(disclosure::participation)) {
     unreported_steps_ += steps;
+    work_.add_steps(steps);
+  }
+}
+
+void node_reporter::send_work() {
+  if (!work_.has_report())
+    return;
+  auto report = work_.take_report();
+  // A new stamp would advance the sequence numbers of the node's messages.
+  report.stamp = {config_.id, training_.step(), 0, 0};
+  report.position = reported_;
+  caf::anon_send(coordinator_, std::move(report));
 }
 
 void node_reporter::send_progress() {

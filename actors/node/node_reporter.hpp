@@ -9,6 +9,7 @@
 #include "actors/node/node_status.hpp"
 #include "actors/node/running_protocol.hpp"
 #include "actors/node/training_state.hpp"
+#include "actors/node/work_tracker.hpp"
 
 #include <caf/actor.hpp>
 
@@ -133,6 +134,12 @@ public:
 
   void send_progress();
 
+  work_tracker& work() noexcept { return work_; }
+
+  /// Sends the work since the last call, if there is any, for the last reported
+  /// position.
+  void send_work();
+
   /// Sends the node's failure, or `node_finished` if there is none.
   void send_end();
 
@@ -189,6 +196,7 @@ private:
   node_status& status_;
   node_messenger& messenger_;
   model_selector models_;
+  work_tracker work_;
   caf::actor coordinator_;
   /// The evaluator on the virtual clock, and its queue on the real clock.
   caf::actor evaluator_;

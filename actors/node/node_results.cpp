@@ -18,6 +18,7 @@ void node_results::report(node_reporter::trigger when) {
   parts_.reporter.send_results(when, parts_.batches, parts_.privacy.get());
   if (when == node_reporter::trigger::start)
     return; // the protocol has not started
+  parts_.reporter.send_work();
   // Call the protocol's `end_run` before collecting its metrics, so that they
   // include whatever it logs there.
   auto is_complete

@@ -119,6 +119,8 @@ public:
   void count_steps(int64_t steps) override {
     if (parts_.training.steps_to_repeat() == 0)
       parts_.reporter.count_steps(steps);
+    else
+      parts_.reporter.work().discard_computations();
   }
   void repeat_from(int64_t step) override { parts_.training.repeat_from(step); }
   void recover(int64_t step, const at::Tensor& weights) override;
@@ -130,6 +132,7 @@ public:
   void begin_round(int64_t round) override {
     parts_.training.follow_time(now());
     parts_.reporter.models().begin_client_round();
+    parts_.reporter.work().discard_computations();
     parts_.training.begin_round(round);
   }
   void end_round() override;
@@ -145,6 +148,10 @@ public:
   bool finish_step() override;
   void finish() override;
   void count_gradient(double loss, int64_t correct, int64_t samples) override;
+  void count_contribution(const contribution& entry) override {
+    if (parts_.disclosures.allows(disclosure::participation))
+      parts_.reporter.work().add(entry);
+  }
   const compute_model& speed() const override { return parts_.config.compute; }
   void compute(program_work work) override {
     computation_.start(std::move(work));

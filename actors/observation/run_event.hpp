@@ -5,6 +5,7 @@
 #include "messages/base/errors.hpp"
 #include "messages/run_control.hpp"
 #include "messages/types.hpp"
+#include "messages/work_report.hpp"
 
 #include <chrono>
 #include <cstdint>
@@ -260,6 +261,6 @@ using run_event
                  node_metrics, evaluation_report, snapshot_evaluated,
                  metrics_row, edge_row, round_row, view_row, link_report,
                  stopping_report, privacy_spent, last_model, interim_model,
-                 evaluation_wait, run_end>;
+                 evaluation_wait, work_report, run_end>;
 
 } // namespace caps

@@ -62,21 +62,30 @@ private:
                         {"expires", to_seconds(node().now() + ttl)}};
     if (goes_offline)
       fields.set({"goes_offline", 1.0});
+    auto trains = kind == "train";
+    if (trains)
+      node().count_contribution({client, contribution::kind::sampled});
     request(client, kind, std::move(fields),
             {"answered",
              {{"id", static_cast<double>(command.id)},
-              {"client", static_cast<double>(client)}}},
+              {"client", static_cast<double>(client)},
+              {"trains", trains ? 1.0 : 0.0}}},
             {.deadline = ttl});
   }
 
   void answered(const event& reply) {
     program_wire::operation_result result;
+    auto client = static_cast<node_id>(reply.kept.count("client"));
     if (reply.missing.empty())
       result.tensors.push_back({"message", reply["message"]});
     else
-      result.is_unavailable = !reply.dropouts.empty()
-                              || !peers().is_available(static_cast<node_id>(
-                                reply.kept.count("client")));
+      result.is_unavailable
+        = !reply.dropouts.empty() || !peers().is_available(client);
+    if (reply.kept.count("trains") != 0)
+      node().count_contribution(
+        {client, reply.missing.empty()   ? contribution::kind::accepted
+                 : result.is_unavailable ? contribution::kind::lost
+                                         : contribution::kind::late});
     complete_operation(reply.kept.count("id"), std::move(result));
   }
 

@@ -18,6 +18,7 @@ caps_sources(reporting GROUP outputs
   outputs/summary.cpp
   outputs/throughput.cpp
   outputs/weight_files.cpp
+  outputs/work_totals.cpp
   tensorboard/event_file.cpp
   tensorboard/hyperparameters.cpp
   tensorboard/tensorboard_observer.cpp

@@ -43,6 +43,7 @@
 #include "runtime/reporting/outputs/summary.hpp"
 #include "runtime/reporting/outputs/throughput.hpp"
 #include "runtime/reporting/outputs/weight_files.hpp"
+#include "runtime/reporting/outputs/work_totals.hpp"
 #include "runtime/reporting/report/csv_reader.hpp"
 #include "runtime/reporting/report/report_data.hpp"
 #include "runtime/reporting/report/tensorboard_export.hpp"
@@ -454,10 +455,9 @@ const availability* add_csv_writers(const run_plan& plan,
   const availability* availability_stats = nullptr;
   if (plan.membership != nullptr) {
     add_views_csv(all, out / "views.csv");
-    if (!plan.training.has_idle_nodes) // an idle client loses no goodput
-      availability_stats = &all.add<availability>(
-        plan.scenario.nodes, plan.membership->absent,
-        plan.facts.outline.local_steps, plan.training.times.has_interval());
+    if (!plan.training.has_idle_nodes) // an idle client misses no updates
+      availability_stats
+        = &all.add<availability>(plan.scenario.nodes, plan.membership->absent);
   }
   add_protocol_csv(all, out / "protocol.csv", plan.scenario.report_unit());
   return availability_stats;
@@ -704,19 +704,21 @@ exit_code run_and_report(const run_plan& plan, const run_settings& settings,
                        ? &all.add<tensorboard_observer>(plan, out)
                        : nullptr;
   add_weight_writers(plan, options, results, all);
-  run_description description{
-    .plan = plan,
-    .threads = settings.threads,
-    .processes = settings.processes,
-    .memory = memory,
-    .rates = all.add<throughput>(plan, std::move(longer_runs)),
-    .attendance = availability_stats,
-    .privacy = privacy ? &*privacy : nullptr,
-    .recording = recording};
+  const auto& rates = all.add<throughput>(plan, std::move(longer_runs));
+  run_description description{.plan = plan,
+                              .threads = settings.threads,
+                              .processes = settings.processes,
+                              .memory = memory,
+                              .rates = rates,
+                              .work = all.add<work_totals>(plan, rates),
+                              .attendance = availability_stats,
+                              .privacy = privacy ? &*privacy : nullptr,
+                              .recording = recording};
   auto& outcome = all.add<summary>(out / "summary.json", description);
-  auto clients = plan.scenario.evaluation_per_client
-                   ? &all.add<client_report>(plan)
-                   : nullptr;
+  auto clients
+    = plan.scenario.evaluation_per_client || plan.training.has_idle_nodes
+        ? &all.add<client_report>(plan, description.work)
+        : nullptr;
   add_run_log(all, log, plan.scenario.report_unit());
   if (options.extra_observer != nullptr)
     all.add(options.extra_observer->make_observer(plan));
@@ -756,8 +758,10 @@ exit_code run_and_report(const run_plan& plan, const run_settings& settings,
   committer.end(end);
   if (clients != nullptr && end.code == exit_code::success) {
     clients->evaluate(settings.threads);
-    write_file(out / "clients.csv", clients->csv());
-    outcome.add_field("clients", clients->json());
+    if (!clients->empty()) {
+      write_file(out / "clients.csv", clients->csv());
+      outcome.add_field("clients", clients->json());
+    }
     if (terminal != nullptr)
       terminal->print(clients->text());
   }

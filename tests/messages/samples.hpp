@@ -6,6 +6,7 @@
 #include "messages/run_control.hpp"
 #include "messages/type_ids.hpp"
 #include "messages/types.hpp"
+#include "messages/work_report.hpp"
 #include "tests/messages/support.hpp"
 
 #include <limits>
@@ -176,6 +177,23 @@ inline node_metrics sample(of<node_metrics>, const sample_actors& actors) {
 inline auto fields(const node_metrics& x) {
   const auto& [stamp, epoch, time, values] = x;
   return std::tuple{fields(stamp), epoch, time, fields(values)};
+}
+
+inline work_report sample(of<work_report>, const sample_actors& actors) {
+  return {sample(of<message_stamp>{}, actors),
+          2,
+          5,
+          77,
+          {{3, contribution::kind::accepted, 4, 6, 1, 0.25}}};
+}
+
+inline auto fields(const work_report& x) {
+  const auto& [stamp, position, steps, compute_time, contributions] = x;
+  std::vector<std::tuple<node_id, int, int64_t, int64_t, int64_t, double>> all;
+  for (const auto& [node, what, own, round, staleness, weight] : contributions)
+    all.emplace_back(node, static_cast<int>(what), own, round, staleness,
+                     weight);
+  return std::tuple{fields(stamp), position, steps, compute_time, all};
 }
 
 inline node_report sample(of<node_report>, const sample_actors& actors) {

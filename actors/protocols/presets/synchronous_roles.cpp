@@ -81,6 +81,8 @@ private:
     // late worker can join the current one.
     if (push.version != static_cast<uint64_t>(step())) {
       ++dropped_;
+      node().count_contribution(
+        {push.from, contribution::kind::late, update_.steps});
       workers_.reply(push.from);
       return;
     }

@@ -83,11 +83,13 @@ private:
     // Discarding old gradients bounds the staleness without blocking any
     // worker.
     auto delay = step() - static_cast<int64_t>(push.version);
-    if (delay < threshold_)
+    if (delay < threshold_) {
       workers_.update(node().optimizer(),
                       workers_.weighted(push.from, push->gradient));
-    else
+    } else {
       ++discarded_[push.from];
+      node().count_contribution({push.from, contribution::kind::late, 1});
+    }
     // In both cases, the worker continues from the latest parameters.
     workers_.reply(push.from);
   }

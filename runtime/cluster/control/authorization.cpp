@@ -88,10 +88,10 @@ receiver_and_claimed_source(node_id receiver, const caf::message& message) {
     return {"membership",
             claimed_source_of<view_bound, node_joined, rejoin_request,
                               update_rejected>(message)};
-  return {
-    "coordinator",
-    claimed_source_of<progress, node_event, node_metrics, snapshot_marker,
-                      evaluation_report, node_finished, node_failed>(message)};
+  return {"coordinator",
+          claimed_source_of<progress, node_event, node_metrics, work_report,
+                            snapshot_marker, evaluation_report, node_finished,
+                            node_failed>(message)};
 }
 
 /// Whether `message` is a command to nodes that only the head may send.

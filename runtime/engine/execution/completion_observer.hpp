@@ -92,6 +92,8 @@ private:
   bool is_after_early_stop(const run_event& event) const {
     if (!has_stopped_early())
       return false;
+    if (auto work = std::get_if<work_report>(&event))
+      return work->position > stopped_at_;
     auto metrics = std::get_if<node_metrics>(&event);
     return metrics != nullptr
              ? metrics->position > stopped_at_

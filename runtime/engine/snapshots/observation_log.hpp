@@ -37,9 +37,9 @@ public:
 
 private:
   /// The buffered event types. Run snapshots store the index: only append.
-  using observation
-    = std::variant<metrics_row, edge_row, round_row, node_event, node_metrics,
-                   evaluation_report, node_loss, view_row, privacy_spent>;
+  using observation = std::variant<metrics_row, edge_row, round_row, node_event,
+                                   node_metrics, evaluation_report, node_loss,
+                                   view_row, privacy_spent, work_report>;
 
   run_observer& next_;
   std::vector<observation> observations_;

@@ -2,6 +2,7 @@
 // hide. After the run, it evaluates the final model on each client's own test
 // samples, for clients.csv, summary.json and the console. All clients use the
 // server's model, unless there is none or the models are personal.
+// In a federated run, it also lists how often each client took part.
 
 #include "runtime/reporting/outputs/client_report.hpp"
 
@@ -19,6 +20,7 @@
 #include <algorithm>
 #include <cmath>
 #include <limits>
+#include <numeric>
 #include <span>
 
 namespace caps {
@@ -64,6 +66,19 @@ public:
     return totals_.worst(objective_).value_or(std::nan(""));
   }
 
+  /// The mean of the worst tenth of the clients, rounded up to whole clients.
+  /// NaN if the metric has no direction.
+  double worst_tenth() const {
+    if (!objective_.higher_is_better.has_value())
+      return std::nan("");
+    auto count = (values_.size() + 9) / 10;
+    std::span all{values_};
+    auto tenth
+      = *objective_.higher_is_better ? all.first(count) : all.last(count);
+    return std::accumulate(tenth.begin(), tenth.end(), 0.0)
+           / static_cast<double>(count);
+  }
+
   /// Interpolates linearly, as numpy.percentile does.
   double percentile(int percent) const {
     auto position = static_cast<double>(values_.size() - 1) * percent / 100;
@@ -81,15 +96,17 @@ private:
 
 } // namespace
 
-client_report::client_report(const run_plan& plan)
-  : plan_(plan), shard_sizes_(plan.data.train->loading().stream_sizes) {
+client_report::client_report(const run_plan& plan, const work_totals& work)
+  : plan_(plan), work_(work) {
+  if (plan.data.train != nullptr)
+    shard_sizes_ = plan.data.train->loading().stream_sizes;
   if (shard_sizes_.empty())
     shard_sizes_ = plan.training.shard_sizes;
 }
 
 void client_report::notify(const run_event& event) {
   match(event, [&](const evaluation_report& report) {
-    if (report.final)
+    if (report.final && plan_.scenario.evaluation_per_client)
       models_[report.stamp.source] = report;
   });
 }
@@ -104,7 +121,12 @@ const evaluation_report* client_report::model_of(size_t client) const {
 }
 
 void client_report::evaluate(size_t threads) {
+  participation_ = work_.participation();
+  has_weights_ = std::ranges::any_of(
+    participation_, [](const auto& entry) { return entry.second.weight > 0; });
   const auto& samples = plan_.client_tests.samples;
+  if (samples.empty())
+    return;
   results_.resize(samples.size());
   compute_pool pool{event_loop_pool_size(threads)};
   std::vector<compute_pool::ticket> tickets;
@@ -125,36 +147,98 @@ metric_names client_report::names() const {
   return result;
 }
 
+size_t client_report::count() const {
+  return std::max(results_.size(), static_cast<size_t>(plan_.scenario.nodes));
+}
+
+std::string client_report::test_fields(size_t client,
+                                       const metric_names& metrics) const {
+  if (client >= results_.size())
+    return std::string(metrics.size() + 1, ',');
+  auto result = fmt::format(",{}", plan_.client_tests.samples[client].size());
+  for (const auto& name : metrics)
+    result += "," + csv_field(results_[client].get(name));
+  return result;
+}
+
+std::string client_report::participation_fields(
+  size_t client, const std::vector<double>& step_times) const {
+  auto node = static_cast<node_id>(client);
+  if (node >= plan_.scenario.nodes)
+    return ",0,0,0,0,0,,,";
+  auto found = participation_.find(node);
+  auto own
+    = found != participation_.end() ? found->second : client_participation{};
+  std::optional<double> staleness;
+  if (own.accepted > 0)
+    staleness
+      = static_cast<double>(own.staleness) / static_cast<double>(own.accepted);
+  std::optional<double> rate;
+  if (client < step_times.size() && step_times[client] > 0)
+    rate = 1 / step_times[client];
+  return fmt::format(
+    ",{},{},{},{},{},{},{},{}", own.sampled, own.accepted, own.late, own.lost,
+    csv_field(has_weights_ ? std::optional{own.weight} : std::nullopt),
+    csv_field(staleness), csv_field(rate),
+    csv_field(std::optional{work_.online_fraction(node)}));
+}
+
 std::string client_report::csv() const {
   auto metrics = names();
-  std::string result = "client,node,train_samples,test_samples";
+  const auto& ids = plan_.data.clients.ids;
+  std::string result = ids.empty() ? "client,node,train_samples"
+                                   : "client,node,client_id,train_samples";
+  if (!results_.empty())
+    result += ",test_samples";
   for (const auto& name : metrics)
     result += "," + csv_text("test_" + name);
-  const auto& ids = plan_.data.clients.ids;
-  for (size_t i = 0; i < results_.size(); ++i) {
+  if (!participation_.empty())
+    result += ",sampled,accepted,late,lost,weight,mean_staleness,"
+              "steps_per_second,online_fraction";
+  auto step_times = work_.step_times();
+  for (size_t i = 0; i < count(); ++i) {
     auto trains = i < shard_sizes_.size();
+    result += trains ? fmt::format("\n{0},{0}", i) : "\n,";
+    if (!ids.empty())
+      result += "," + (i < ids.size() ? csv_text(ids[i]) : "");
     // A stream without a length has size 0.
     auto is_unknown = trains && shard_sizes_[i] == 0;
-    result += fmt::format(
-      "\n{},{},{},{}", ids.empty() ? std::to_string(i) : csv_text(ids[i]),
-      trains ? std::to_string(i) : "",
-      is_unknown ? "" : std::to_string(trains ? shard_sizes_[i] : 0),
-      plan_.client_tests.samples[i].size());
-    for (const auto& name : metrics)
-      result += "," + csv_field(results_[i].get(name));
+    result
+      += is_unknown ? "," : fmt::format(",{}", trains ? shard_sizes_[i] : 0);
+    if (!results_.empty())
+      result += test_fields(i, metrics);
+    if (!participation_.empty())
+      result += participation_fields(i, step_times);
   }
   return result + "\n";
 }
 
 json_object client_report::json() const {
   auto skipped = std::ranges::count_if(results_, &metric_set::empty);
-  json_object result{{"count", results_.size()},
+  json_object result{{"count", count()},
                      {"evaluated", std::ssize(results_) - skipped}};
+  if (!participation_.empty()) {
+    client_participation all;
+    auto never_accepted = static_cast<int64_t>(plan_.scenario.nodes);
+    for (const auto& [node, own] : participation_) {
+      all.sampled += own.sampled;
+      all.accepted += own.accepted;
+      all.late += own.late;
+      all.lost += own.lost;
+      never_accepted -= own.accepted > 0 ? 1 : 0;
+    }
+    result["sampled"] = all.sampled;
+    result["accepted"] = all.accepted;
+    result["late"] = all.late;
+    result["lost"] = all.lost;
+    result["never_accepted"] = never_accepted;
+  }
   for (const auto& name : names()) {
     client_distribution distribution{results_, plan_.metrics.objective(name)};
     auto& own = result["test_" + name];
     own["mean"] = distribution.mean();
     own["worst"] = distribution.worst();
+    own["worst_tenth"] = distribution.worst_tenth();
     for (auto percent : {10, 25, 50, 75, 90})
       own[fmt::format("p{}", percent)] = distribution.percentile(percent);
   }
@@ -162,6 +246,8 @@ json_object client_report::json() const {
 }
 
 std::string client_report::text() const {
+  if (results_.empty())
+    return {};
   auto metrics = names();
   auto primary = plan_.metrics.primary(metrics);
   if (!metrics.contains(primary.name))

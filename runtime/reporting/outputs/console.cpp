@@ -14,6 +14,7 @@
 #include "runtime/reporting/outputs/metric_format.hpp"
 #include "runtime/reporting/outputs/privacy_report.hpp"
 #include "runtime/reporting/outputs/throughput.hpp"
+#include "runtime/reporting/outputs/work_totals.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -249,7 +250,8 @@ void console::finish(const run_end& end) {
                   "or lower evaluation.test_samples\n",
                   human_seconds(evaluation_wait_)));
   if (run_.attendance != nullptr)
-    if (auto costs = run_.attendance->conclude(); costs.views > 0)
+    if (auto costs = run_.attendance->conclude(run_.work.goodput());
+        costs.views > 0)
       print("\n" + to_text(costs) + "\n");
   if (plan_.training.target && has_rows)
     print("\n" + plan_.facts.outline.target_note + "\n");

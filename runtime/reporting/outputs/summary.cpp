@@ -16,6 +16,7 @@
 #include "runtime/reporting/outputs/output_directory.hpp"
 #include "runtime/reporting/outputs/privacy_report.hpp"
 #include "runtime/reporting/outputs/throughput.hpp"
+#include "runtime/reporting/outputs/work_totals.hpp"
 
 #include <nlohmann/json.hpp>
 
@@ -235,6 +236,8 @@ void summary::finish(const run_end& end) {
   out["bytes_sent"] = traffic.bytes;
   out["messages_sent"] = traffic.messages;
   add_throughput(out, run_.rates.conclude());
+  auto goodput = run_.work.goodput();
+  out["goodput"] = json_number(goodput);
   // The quality of the result, without the nodes that were lost or have left.
   metric_column distance{csv_columns::consensus_distance};
   out[distance.name()] = json_number(metrics.get(distance));
@@ -265,7 +268,7 @@ void summary::finish(const run_end& end) {
       loss, std::max(loss.stamp.step, latest_steps_[loss.stamp.source])));
   if (!views_.empty()) {
     if (run_.attendance != nullptr)
-      out["attendance"] = to_json(run_.attendance->conclude());
+      out["attendance"] = to_json(run_.attendance->conclude(goodput));
     auto& views = out["views"] = json_object::array();
     for (const auto& view : views_)
       views.push_back(to_json(view));

@@ -192,8 +192,8 @@ void read_summary(const fs::path& folder, finished_run& to) {
   to.has_model = saved->number("parameters") != 0;
   to.epsilon = saved->number("epsilon");
   to.processes = std::llround(saved->number("processes").value_or(1));
-  for (auto key :
-       {"compute_utilization", "tokens_per_second", "bytes_between_sites"})
+  for (auto key : {"compute_utilization", "goodput", "tokens_per_second",
+                   "bytes_between_sites"})
     if (auto value = saved->number(key))
       to.throughput[key] = *value;
   // Only a long run that was replaced by a few short ones has this key. Its

@@ -51,9 +51,9 @@ TEST_CASE("the log replays results and only final snapshots",
   log.report();
   event_types expected;
   notify_each_type(
-    expected,
-    std::variant<node_loss, node_event, node_metrics, metrics_row, edge_row,
-                 round_row, view_row, privacy_spent, evaluation_report>{});
+    expected, std::variant<node_loss, node_event, node_metrics, metrics_row,
+                           edge_row, round_row, view_row, privacy_spent,
+                           work_report, evaluation_report>{});
   CHECK(seen.indices == expected.indices);
 }
 

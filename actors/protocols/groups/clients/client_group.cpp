@@ -75,12 +75,17 @@ bool require_all_clients(role_base& server,
   return !server.is_finished();
 }
 
+/// Whether a `missing` client is neither lost nor offline.
+bool is_only_late(node_id client, const event& replies, const channel& peers) {
+  return peers.is_available(client)
+         && !std::ranges::binary_search(replies.dropouts, client);
+}
+
 } // namespace
 
 int64_t count_late(const event& replies, const channel& peers) {
   return std::ranges::count_if(replies.missing, [&](node_id client) {
-    return peers.is_available(client)
-           && !std::ranges::binary_search(replies.dropouts, client);
+    return is_only_late(client, replies, peers);
   });
 }
 
@@ -334,6 +339,7 @@ void client_group::send_requests(int64_t number,
   // the state of a round that missed its deadline.
   std::vector<addressed_values> group;
   for (auto client : clients) {
+    node_.count_contribution({client, contribution::kind::sampled});
     auto last = accepted_.find(client);
     auto request = last != accepted_.end() ? last->second : 0;
     group.push_back({client, {{"@accepted", static_cast<double>(request)}}});
@@ -379,11 +385,30 @@ void client_group::discard_stale_uploads(event& replies) const {
   std::erase_if(replies.received, is_stale);
 }
 
+void client_group::count_contributions(const event& replies) {
+  for (const auto& reply : replies.received) {
+    auto is_upload = reply.values.contains("@steps");
+    node_.count_contribution(
+      {.node = reply.from,
+       .what = contribution::kind::accepted,
+       .steps = is_upload ? reply.values.count("@steps") : 0,
+       .round = node_.round(),
+       .staleness = node_.round() - static_cast<int64_t>(reply.version),
+       .weight = is_upload ? weight(reply.from) : 0});
+  }
+  for (auto client : replies.missing)
+    node_.count_contribution(
+      {client, is_only_late(client, replies, owner_.peers())
+                 ? contribution::kind::late
+                 : contribution::kind::lost});
+}
+
 void client_group::take_replies(const event& replies) {
   if (!require_all_clients(owner_, replies.missing))
     return;
   auto result = replies;
   discard_stale_uploads(result);
+  count_contributions(result);
   // Only uploads have "@steps". Accept them, and count their training metrics.
   for (const auto& reply : result.received) {
     const auto& values = reply.values;

@@ -184,6 +184,7 @@ private:
                                         const wait_options& options) const;
   event aggregate_privately(const event& replies);
   void discard_stale_uploads(event& replies) const;
+  void count_contributions(const event& replies);
   void take_replies(const event& replies);
   at::Tensor combine(const aggregation_rule& rule,
                      std::span<const node_id> clients,

@@ -30,6 +30,7 @@ _TRAINING_TIME = Column("training time", "virtual_seconds", duration)
 #: The entries of `RunData.throughput`.
 THROUGHPUT = [
     Column("compute utilization", "compute_utilization", lambda value: f"{100 * value:.1f} %"),
+    Column("goodput", "goodput", lambda value: f"{100 * value:.1f} %"),
     Column("tokens per second", "tokens_per_second", fixed(0)),
     Column("between sites", "bytes_between_sites", size),
 ]
