@@ -1,4 +1,4 @@
-"""Passes the rows of metrics.csv from the runtime to the callbacks of `run`."""
+"""Passes the rows of metrics.csv from the runtime to the callbacks of `run` and `study`."""
 
 from __future__ import annotations
 
@@ -28,12 +28,7 @@ class CallbackServer:
     """
 
     def __init__(self, callbacks: Iterable[Callback]) -> None:
-        if not isinstance(callbacks, Iterable):
-            raise TypeError(f"callbacks: expected a list of functions, found {callbacks!r}")
-        self._callbacks = list(callbacks)
-        for callback in self._callbacks:
-            if not callable(callback):
-                raise TypeError(f"callbacks: expected functions of a row, found {callback!r}")
+        self._callbacks = checked(callbacks)
         self.connection, self.program_end = socket.socketpair()
         self._received = b""
 
@@ -43,13 +38,8 @@ class CallbackServer:
         if not self._received.endswith(b"\n"):
             return
         fields, self._received = json.loads(self._received), b""
-        row = {
-            name: int(text) if name in _INTEGER_COLUMNS else float(text)
-            for name, text in fields.items()
-            if text
-        }
-        answers = [callback(dict(row)) for callback in self._callbacks]
-        self.connection.sendall(b"true\n" if any(map(_is_true, answers)) else b"false\n")
+        ends_run = call(self._callbacks, fields, dict)
+        self.connection.sendall(b"true\n" if ends_run else b"false\n")
 
     def disconnect(self) -> None:
         """Lets the runtime continue without answers."""
@@ -59,6 +49,35 @@ class CallbackServer:
     def close(self) -> None:
         self.connection.close()
         self.program_end.close()
+
+
+def checked[Row](callbacks: Iterable[Callable[[Row], Any]]) -> list[Callable[[Row], Any]]:
+    """Returns the argument `callbacks` as a list, or raises TypeError."""
+    if not isinstance(callbacks, Iterable):
+        raise TypeError(f"callbacks: expected a list of functions, found {callbacks!r}")
+    result = list(callbacks)
+    for callback in result:
+        if not callable(callback):
+            raise TypeError(f"callbacks: expected functions of a row, found {callback!r}")
+    return result
+
+
+def call[Row](
+    callbacks: Iterable[Callable[[Row], Any]],
+    fields: dict[str, str],
+    copy: Callable[[dict[str, float]], Row],
+) -> bool:
+    """Gives each callback its own `copy` of a row that the runtime has sent.
+
+    Returns whether one of them asks to end the run.
+    """
+    row = {
+        name: int(text) if name in _INTEGER_COLUMNS else float(text)
+        for name, text in fields.items()
+        if text
+    }
+    answers = [callback(copy(row)) for callback in callbacks]
+    return any(map(_is_true, answers))
 
 
 def _is_true(answer: Any) -> bool:

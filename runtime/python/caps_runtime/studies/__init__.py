@@ -7,7 +7,7 @@ runtime/docs/tutorials/compare_methods.md.
 Start reading at `runner`, which calls the other modules in order. `study_file` parses the file into
 a `definition`, and `planning` expands that into trials. `execution` and `slurm` run those whose
 `inputs` have changed, while `stopping` ends poor ones early. `tuning` chooses the best values, and
-`outputs` writes the results.
+`outputs` writes the results, whose numbers `columns` reads from the runs.
 """
 
 from __future__ import annotations
@@ -18,11 +18,13 @@ from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from .. import _pickled, _private_tasks, _scenario
+from .. import _callbacks, _pickled, _private_tasks, _scenario
 from .._errors import RunError
 from .._termination import exiting_at_termination
 from ..runs import _refuse_in_executor
 from ..task import Task
+from .callbacks import TrialRow
+from .columns import ColumnFunction
 from .results import StudyResults
 
 if TYPE_CHECKING:
@@ -43,6 +45,7 @@ def study(
     threads: int | None = None,
     slurm: bool = False,
     plugins: Sequence[str | os.PathLike[str]] = (),
+    callbacks: Sequence[Callable[[TrialRow], Any]] = (),
     quiet: bool = False,
 ) -> StudyResults:
     """Run or resume a study, as `caps_runtime study` does.
@@ -50,7 +53,8 @@ def study(
     Args:
         definition: A study file, or a dict with the same keys. In a dict, a method may also be a
             protocol class or a protocol's name, and a method or setting may have its own `task`,
-            `protocol` and `compressor`, like the arguments below. `name` names the study.
+            `protocol` and `compressor`, like the arguments below. `name` names the study. A column
+            in `metric`, `secondary` or `tuning.metric` may be a function of a `Run`.
         overrides: Settings for every scenario, such as `{"training.epochs": 2}`.
         task: Replaces the task of the base scenario, as in `run`. An object is pickled into `out`,
             unless the study sets ``[privacy]``.
@@ -65,6 +69,9 @@ def study(
         slurm: Start each run as a step of the current Slurm job, whose `--ntasks` and
             `--cpus-per-task` are then the defaults of `jobs` and `threads`.
         plugins: Shared libraries that provide components.
+        callbacks: As for `run`: each gets every row of metrics.csv of the runs that this call
+            executes, and can end that run. `row.trial` has the run's `name`, `method`, `setting`,
+            `seed` and `folder`, and as `candidate` the values that a tuning run tries, or None.
         quiet: Do not print the progress and the table. If a chosen value is the smallest or largest
             one tried, that warning goes to `warnings.warn` instead.
 
@@ -76,6 +83,7 @@ def study(
         TypeError: A setting has no TOML representation, or a task or class cannot be pickled.
     """
     from . import results
+    from .function_columns import named_functions
     from .planning import Options
     from .runner import default_folder, read_file, run_study
     from .source import Document
@@ -84,7 +92,10 @@ def study(
     for argument, count in {"seeds": seeds, "jobs": jobs, "threads": threads}.items():
         if count is not None and count < 1:
             raise ValueError(f"{argument}: expected 1 or more, found {count}")
+    callbacks = _callbacks.checked(callbacks)
+    functions: dict[str, ColumnFunction] = {}
     if isinstance(definition, Mapping):
+        definition, functions = named_functions(definition)
         name = str(definition.get("name", "study"))
     else:
         document, name = read_file(Path(definition).expanduser())
@@ -102,6 +113,8 @@ def study(
         threads=threads,
         slurm=slurm,
         plugins=tuple(os.fspath(plugin) for plugin in plugins),
+        functions=functions,
+        callbacks=callbacks,
     )
     log = (lambda line: None) if quiet else print
     if isinstance(definition, Mapping):

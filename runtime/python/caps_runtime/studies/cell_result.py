@@ -39,7 +39,7 @@ class CellResult:
         self.has_no_candidate = bool(search and search.all_diverged)
 
     def values(self, field: str) -> list[float]:
-        """Return a field of summary.json, or a cost of the target, of the runs that have it."""
+        """Return a column, or a cost of the target, of the runs that have it."""
         values = (
             outcome.value if field == self._study.metric else outcome.secondary.get(field)
             for outcome in self._completed

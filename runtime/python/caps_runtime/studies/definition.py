@@ -9,19 +9,22 @@ from __future__ import annotations
 import hashlib
 import math
 import re
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
 from .._files import is_plain_name
 from .._scenario import toml_value
+from .columns import ColumnFunction
 from .source import Entry
 
 #: With the name of a metric of the model, these form fields of summary.json.
 FIELD_PREFIXES = ("mean_train_", "mean_val_", "mean_test_", "worst_test_", "mean_model_test_")
 #: The cost of first reaching `Study.target`, a test score; unrelated to a scenario's [target].
 TARGET_FIELDS = ("seconds_to_target", "bytes_to_target")
+#: The goodput of a run is larger for a better method, so it needs no key `best`.
+GOODPUT_FIELDS = ("goodput", "attendance.goodput")
 _FOLDER_BYTES_MAX = 100
 #: The files that a study writes next to the directories of its cells.
 _OUTPUT_FILE = re.compile(r"(table|tuning)\.(csv|md|tex)|figure\.(pdf|svg)|study\.html|best\.toml")
@@ -113,24 +116,6 @@ class Stopping:
 
 
 @dataclass(frozen=True)
-class Tuning:
-    """How the candidates of each cell are tried.
-
-    Attributes:
-        seeds: Each candidate runs once per seed and fold.
-        settings: Overrides for these runs alone, such as a shorter training.
-        folds: The number of cross-validation folds; 0 for a single validation set.
-        sources: Where the study assigns the keys of `settings`, by dotted key.
-    """
-
-    seeds: list[int]
-    settings: tuple[str, ...] = ()
-    folds: int = 0
-    stopping: Stopping | None = None
-    sources: dict[str, Entry] = field(default_factory=dict)
-
-
-@dataclass(frozen=True)
 class Objective:
     """A metric of the model, such as "acc": whether to minimize it, and how to display it."""
 
@@ -146,20 +131,48 @@ class Objective:
 
 
 @dataclass(frozen=True)
+class Tuning:
+    """How the candidates of each cell are tried.
+
+    Attributes:
+        seeds: Each candidate runs once per seed and fold.
+        settings: Overrides for these runs alone, such as a shorter training.
+        folds: The number of cross-validation folds; 0 for a single validation set.
+        sources: Where the study assigns the keys of `settings`, by dotted key.
+        metric: The column by which the candidates are ranked, such as "mean_val_acc".
+        objective: Its direction and format.
+    """
+
+    seeds: list[int]
+    settings: tuple[str, ...] = ()
+    folds: int = 0
+    stopping: Stopping | None = None
+    sources: dict[str, Entry] = field(default_factory=dict)
+    metric: str = "mean_val_acc"
+    objective: Objective = Objective()
+
+    @property
+    def is_by_validation(self) -> bool:
+        return self.metric.startswith("mean_val_")
+
+
+@dataclass(frozen=True)
 class Study:
     """The content of a study file.
 
     Attributes:
         cells: By method, and within a method by setting.
-        metric: The field of summary.json that the table shows first.
+        metric: The column that the table shows first; see `columns`.
         is_metric_given: Whether the file names `metric`. Otherwise, a run may lack it.
         smallest: Whether the smallest value of `metric` is the best; None if that is unknown.
         tolerance: The smallest difference from a published value that the table marks.
-        objective: The metric of tuning, of `target` and of the learning curves: the one that
+        objective: The metric of `target` and of the learning curves: the one that
             `metric` aggregates, or else the scenario's primary metric.
         target: The mean test value of `objective`, unscaled, at which `seconds_to_target` and
             `bytes_to_target` are measured.
-        secondary: The table's further columns: fields of summary.json, or `TARGET_FIELDS`.
+        secondary: The table's further columns, which may include `TARGET_FIELDS`.
+        titles: The headings that the study gives to columns.
+        functions: The columns that Python functions compute.
     """
 
     name: str
@@ -173,6 +186,8 @@ class Study:
     objective: Objective
     target: float | None
     secondary: tuple[str, ...]
+    titles: dict[str, str] = field(default_factory=dict)
+    functions: Mapping[str, ColumnFunction] = field(default_factory=dict)
 
     @property
     def methods(self) -> list[str]:

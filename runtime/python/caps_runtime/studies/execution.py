@@ -16,17 +16,20 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from typing import Any
 
-from .. import _files, _program
+from .. import _callbacks, _files, _program
 from .._errors import RunError
 from .._termination import Termination
+from .callbacks import TrialInfo, TrialRow
 from .planning import Options
-from .program import Child
+from .program import SEND_ROWS, Child
 from .slurm import Allocation, JobStep
 from .stopping import Schedule
 from .trial import INTERRUPTED, LOST, Outcome, Trial, TrialFiles
 
 #: The period of the pool's loop. A trial waits up to this long for the reply to each evaluation.
 _POLL_SECONDS = 0.01
+#: How long the loop waits for a further message of the same trial.
+_ROW_SECONDS = 0.001
 #: A trial is lost if it is killed, or Slurm cannot start it. It is then repeated, and fails after
 #: this many losses. A job step that cannot start counts as one loss per minute, so the limit
 #: outlasts the five minutes for which Slurm, by default, still assigns a dead node.
@@ -94,7 +97,7 @@ class TrialPool:
                         # The job number selects the GPUs, so take one that has become free.
                         job = min(set(range(self.jobs)) - {other.job for other in running.values()})
                         running[trial] = _Execution(
-                            trial, job, due[trial], self._files, self._start
+                            trial, job, due[trial], self._files, self._start, self._pass_row
                         )
                 time.sleep(_POLL_SECONDS)
                 self._resolve_deadlock(list(running.values()))
@@ -122,6 +125,13 @@ class TrialPool:
         if self._allocation:  # Slurm divides the cores and GPUs
             return JobStep(self._allocation, trial, arguments)
         return Child([*arguments, f"--job={job}", f"--jobs={self.jobs}"], trial.folder)
+
+    def _pass_row(self, trial: Trial, fields: dict[str, str]) -> bool:
+        """Give a row of metrics.csv to the callbacks, and return whether they end the trial."""
+        candidate = dict(trial.candidate.values) if trial.candidate else None
+        cell = trial.cell
+        info = TrialInfo(trial.name, cell.method, cell.setting, trial.seed, candidate, trial.folder)
+        return _callbacks.call(self._options.callbacks, fields, lambda row: TrialRow(row, info))
 
     def _resolve_deadlock(self, running: list[_Execution]) -> None:
         """Pause the started trials if all of them wait for trials that Slurm has queued.
@@ -167,6 +177,7 @@ class TrialPool:
             *(f"--set={setting}" for setting in trial.settings),
             *(f"--plugin={file}" for file in options.plugins),
             *([f"--metric={trial.metric}"] if trial.reports_values else []),
+            *([SEND_ROWS] if options.callbacks else []),
             *(["--resume"] if trial.is_partial else []),
         ]
 
@@ -202,7 +213,7 @@ class _Execution:
     """The process of one running trial.
 
     With early stopping, the process reports its metric after each evaluation, and waits for a
-    reply that says whether to continue.
+    reply that says whether to continue. With callbacks, it does so for each row of metrics.csv.
 
     Attributes:
         job: A number below `TrialPool.jobs` that no other running trial has.
@@ -217,12 +228,14 @@ class _Execution:
         schedule: Schedule,
         files: TrialFiles,
         start: Callable[[Trial, int], Child],
+        pass_row: Callable[[Trial, dict[str, str]], bool],
     ) -> None:
         self.trial = trial
         self.job = job
         self.is_paused = False
         self.loss_reason = ""
         self._schedule = schedule
+        self._pass_row = pass_row
         self._files = files
         self._interrupts = 0
         self._awaits_reply = False
@@ -250,8 +263,11 @@ class _Execution:
             self.child.send_signal(signal.SIGINT if self._interrupts > 1 else signal.SIGTERM)
         # Poll before reading, so that the last messages of an ended process are not missed.
         exit_code = self.child.poll()
-        while line := self.child.receive():
+        # The rows of an evaluation follow each other closely, each after the reply to the last one.
+        patience, deadline = 0.0, time.monotonic() + _POLL_SECONDS
+        while line := self.child.receive(patience):
             self._handle(json.loads(line))
+            patience = _ROW_SECONDS if time.monotonic() < deadline else 0
         if exit_code is not None:
             self.child.close()
             self._end(exit_code)
@@ -285,6 +301,9 @@ class _Execution:
         return "it was interrupted" if is_interrupted and not is_asked else ""
 
     def _handle(self, message: dict[str, Any]) -> None:
+        if "node" in message:
+            self.child.send(self._pass_row(self.trial, message))
+            return
         if "error" in message:
             self._error = message["error"]
             return

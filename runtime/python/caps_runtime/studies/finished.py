@@ -8,8 +8,13 @@ from pathlib import Path
 
 from ..report.formats import duration
 from .definition import Cell, Study, metric_of_field
+from .digits import rounded
+from .metric_check import RUN_FIELDS
 from .trial import DIVERGED, INTERRUPTED, Trial
 from .tuning import Search
+
+#: The exit code for invalid input.
+_INVALID = 2
 
 
 @dataclass
@@ -52,7 +57,23 @@ class Finished:
                 return result.exit_code, progress(self.study, trial)
         if ended and all(result.diverged for result in ended.values()):
             return DIVERGED, "all runs diverged"
+        # A cell without results may be the one whose protocol logs the metric.
+        is_complete = all(trial.is_over for trial in self.all_trials)
+        if is_complete and (problems := self.unknown_columns()):
+            return _INVALID, problems[0]
         return 0, ""
+
+    def unknown_columns(self) -> list[str]:
+        """Describe each column of `secondary` that none of the completed runs knows."""
+        outcomes = [own.outcome for own in self.trials if own.outcome and own.outcome.secondary]
+        problems = []
+        for name in self.study.secondary if outcomes else ():
+            # Only some scenarios have a field such as epsilon. The table omits its column.
+            if name not in RUN_FIELDS and all(name in own.unknown for own in outcomes):
+                similar = next(filter(None, (own.unknown[name] for own in outcomes)), None)
+                advice = f"did you mean '{similar}'?" if similar else "correct or remove it"
+                problems.append(f"secondary: no run reports '{name}'; {advice}")
+        return problems
 
 
 def progress(study: Study, trial: Trial) -> str:
@@ -61,8 +82,8 @@ def progress(study: Study, trial: Trial) -> str:
     def score(value: float) -> str:
         if metric_of_field(trial.metric) is None:
             return f"{value:g}"
-        scaled = study.objective.scale * value
-        return f"{scaled:.{study.objective.digits}f}" if abs(scaled) < 1e15 else f"{scaled:.2e}"
+        objective = study.tuning.objective if trial.candidate else study.objective
+        return rounded(objective.scale * value, None, objective.digits)
 
     def after(position: int) -> str:
         return f"{score(trial.value_at(position))} after {trial.unit} {position}"

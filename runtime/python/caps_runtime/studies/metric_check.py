@@ -1,16 +1,18 @@
-"""Refuses, before any training, a metric that the runs of a study will not report.
+"""Refuses, before any training, a column that the runs of a study will not report.
 
-A study's metric is a field of each run's summary.json, such as "mean_test_acc". Without this check,
-a misspelled one would show only after the first run.
+Without this check, a misspelled field of summary.json would show only after the runs. Only those
+can tell which metrics a protocol logs, so other names pass unless they resemble a field.
 """
 
 from __future__ import annotations
 
 import difflib
-from collections.abc import Iterator, Sequence
+import re
+from collections.abc import Container, Iterator, Sequence
 from typing import Any
 
-from .definition import FIELD_PREFIXES, TARGET_FIELDS, Cell
+from .columns import LOGGED
+from .definition import FIELD_PREFIXES, TARGET_FIELDS, Cell, metric_of_field
 from .program import Queries
 from .source import Entry, assigned_values
 
@@ -24,6 +26,7 @@ RUN_FIELDS = (
     "exit_code",
     "extrapolated_seconds_max",
     "extrapolated_seconds_min",
+    "goodput",
     "messages_sent",
     "parameters",
     "peak_memory_bytes",
@@ -37,28 +40,48 @@ RUN_FIELDS = (
     "virtual_seconds",
     "wall_seconds",
 )
+#: The similarity from which a name counts as a misspelled field.
+_MISSPELLED_MIN = 0.85
 #: The tables of a scenario that decide which metrics it has.
 _DECIDING_TABLES = ("task.", "data.", "model.", "target.")
 
 
 def check_metric(
-    entry: Entry, cells: list[Cell], *, overrides: Sequence[str], queries: Queries
+    entry: Entry,
+    cells: list[Cell],
+    *,
+    overrides: Sequence[str],
+    functions: Container[str],
+    queries: Queries,
 ) -> None:
-    """Raise InputError if no cell reports the field in `entry`. This may load data and models."""
+    """Raise InputError if no cell reports the column in `entry`. This may load data and models."""
     name = entry.scalar(str)
     # The study itself derives `TARGET_FIELDS`, the time and bytes until a given test score.
-    if name in RUN_FIELDS + TARGET_FIELDS:
+    if name in RUN_FIELDS + TARGET_FIELDS or name in functions:
+        return
+    if not name:
+        entry.expected("the name of a column")
+    key = "secondary" if entry.path[0] == "secondary" else "metric"
+    problem = f"{key}: the runs report no '{name}'"
+    as_logged = f" If the protocol logs it, write '{LOGGED}.{name}'."
+    resembles_score = re.match(r"(mean_model_|mean_|worst_)?(train|val|test)_[^.]+$", name)
+    if not resembles_score:
+        if close := difflib.get_close_matches(name, RUN_FIELDS + TARGET_FIELDS, 1, _MISSPELLED_MIN):
+            entry.fail(f"{problem}; did you mean '{close[0]}'?{as_logged}")
         return
     fields: dict[str, None] = {}
     for cell in _distinct_cells(cells):
         evaluation = queries.evaluation(cell.base, [*cell.settings, *overrides])
         if evaluation is None or (evaluation["has_task"] and name.startswith("mean_train_")):
             return  # only a run can tell, as for the metrics that a task's loss returns
+        # Tuning holds out validation samples if the scenario has none.
+        evaluation["has_validation"] |= entry.path[0] == "tuning"
         fields |= dict.fromkeys(_fields(evaluation))
         if name in fields:
             return
-    advice = _advice(name, [*fields, *RUN_FIELDS, *TARGET_FIELDS])
-    entry.fail(f"metric: the runs report no '{name}'; {advice}")
+    advice = _advice(name, list(fields))
+    can_be_logged = metric_of_field(name) is None and advice.endswith("?")
+    entry.fail(f"{problem}; {advice}{as_logged if can_be_logged else ''}")
 
 
 def _distinct_cells(cells: list[Cell]) -> Iterator[Cell]:

@@ -100,6 +100,7 @@ def as_json(finished: Finished) -> dict[str, Any]:
 def _remarks(finished: Finished, results: list[CellResult]) -> list[str]:
     """Return the notes on what the times assume, and the warnings of the runs and the searches."""
     lines = sorted({note for result in results for note in result.notes})
+    lines += (f"Error in {problem}" for problem in finished.unknown_columns())
     for result in results:
         if result.warnings:
             first, *others = result.warnings

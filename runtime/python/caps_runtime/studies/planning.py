@@ -9,14 +9,16 @@ import functools
 import itertools
 import json
 import re
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
 from .. import _files
 from .._errors import DataError, InputError, RunError
+from .callbacks import TrialRow
+from .columns import ColumnFunction
 from .definition import Candidate, Cell, Stopping, Study, folder_names
 from .program import Queries
 from .source import Entry, assigned_values, tomllib
@@ -42,6 +44,9 @@ class Options:
     threads: int | None = None
     plugins: tuple[str, ...] = ()
     slurm: bool = False
+    #: The columns that Python functions compute, by the name that the study uses for them.
+    functions: Mapping[str, ColumnFunction] = field(default_factory=dict)
+    callbacks: Sequence[Callable[[TrialRow], Any]] = ()
 
     def selects(self, cell: Cell) -> bool:
         return not self.only or any(map(cell.matches, self.only))
@@ -125,7 +130,7 @@ class Planner:
                 )
                 trial.name = f"{cell.name} {candidate.label}, {run.replace('-', ' ')}"
                 trial.candidate, trial.fold = candidate, fold
-                trial.metric = f"mean_val_{self.study.objective.name}"
+                trial.metric = tuning.metric
                 trials.append(trial)
                 if tuning.stopping:
                     trial.reports_values = True

@@ -25,6 +25,8 @@ _POLL_SECONDS = 0.05
 _GRACE_SECONDS = 30
 #: The file in a trial's directory to which its Python executors log the files that they read.
 READS_FILE = "reads.jsonl"
+#: With this argument, a trial also sends the rows of metrics.csv over its channel.
+SEND_ROWS = "--callback"
 
 
 class Child:
@@ -39,6 +41,7 @@ class Child:
         self._received = b""
 
     def _start(self, arguments: Sequence[str], channel: int) -> subprocess.Popen[bytes]:
+        arguments = [f"{own}={channel}" if own == SEND_ROWS else own for own in arguments]
         return _program.start(
             [*arguments, f"--channel={channel}"], pass_fds=[channel], variables=self._variables
         )

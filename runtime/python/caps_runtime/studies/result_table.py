@@ -78,7 +78,10 @@ class ResultTable:
         if self.layout().has_best:
             parts.append(f"{best_mark}: best")
         if self._tuned:
-            parts.append(f"Tuned on validation data: {', '.join(self._tuned.values())}")
+            tuning = self._study.tuning
+            title = measure_of(self._study, tuning.metric).title
+            basis = "on validation data" if tuning.is_by_validation else f"for {title}"
+            parts.append(f"Tuned {basis}: {', '.join(self._tuned.values())}")
         if any(0 < len(own.values("seconds_to_target")) < own.completed for own in self._results):
             parts.append("(k/n): only k of n runs reached the target")
         if any(
@@ -126,19 +129,20 @@ class ResultTable:
         yield "degraded runs", result.degraded
 
     def _best(self, measure: Measure, setting: str) -> list[CellResult]:
-        """Return the cells with the best displayed mean, of those whose runs all have a value."""
+        """Return the cells with the best mean, of those whose runs all have a value."""
         if measure.smallest is None or len(self._study.methods) == 1:
             return []
-        shown = {
-            result: float(measure.text([mean]))
+        means = {
+            result: mean
             for result in self._results
             if result.cell.setting == setting and not math.isnan(mean := result.mean(measure.field))
         }
-        best = (min if measure.smallest else max)(shown.values(), default=None)
-        return [result for result, mean in shown.items() if mean == best]
+        best = (min if measure.smallest else max)(means.values(), default=math.nan)
+        # The same values in another order can have a slightly different mean.
+        return [own for own, mean in means.items() if math.isclose(mean, best, rel_tol=1e-12)]
 
     def _text(self, result: CellResult, measure: Measure) -> str:
-        """Return an entry such as "81.20 ± 0.31, 1 NC". The first column counts the other runs."""
+        """Return an entry such as "81.2 ± 1.4, 1 NC". The first column counts the other runs."""
         values = result.values(measure.field)
         text, counts = measure.text(values), {}
         if measure.field in TARGET_FIELDS and len(values) < result.completed:

@@ -58,13 +58,18 @@ def run_study(
             document,
             name,
             functools.partial(queries.objective, overrides=options.settings),
-            functools.partial(check_metric, overrides=options.settings, queries=queries),
+            functools.partial(
+                check_metric,
+                overrides=options.settings,
+                functions=options.functions,
+                queries=queries,
+            ),
             before=options.base_settings,
             after=options.settings,
             stack=stack,
         )
         check_options(study, options)
-        study = replace(study, seeds=study.seeds[: options.seeds])
+        study = replace(study, seeds=study.seeds[: options.seeds], functions=options.functions)
         folder = options.out or default_folder(name)
         with directory_lock(folder):
             finished = _run_in(

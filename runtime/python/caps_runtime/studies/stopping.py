@@ -165,11 +165,11 @@ def schedules_of(study: Study, trials: list[Trial]) -> list[Schedule]:
     if stopping is None:
         return [Schedule(trials)]
     if stopping.rule == "halving":
-        return [SuccessiveHalving(trials, study.objective, stopping.eta)]
+        return [SuccessiveHalving(trials, study.tuning.objective, stopping.eta)]
     groups: dict[Hashable, list[Trial]] = defaultdict(list)
     for trial in trials:
         groups[trial.seed, trial.fold].append(trial)
-    return [MedianStopping(group, study.objective) for group in groups.values()]
+    return [MedianStopping(group, study.tuning.objective) for group in groups.values()]
 
 
 def _is_rankable(trial: Trial) -> bool:

@@ -15,7 +15,9 @@ from typing import NamedTuple
 
 from .. import _scenario
 from . import search_space
+from .columns import reads_test_data
 from .definition import (
+    GOODPUT_FIELDS,
     TARGET_FIELDS,
     Cell,
     Objective,
@@ -75,8 +77,7 @@ def parse(
     field = keys.get("metric", "")
     if field in TARGET_FIELDS:
         keys.require("metric").fail(f"metric: remove it; with a target, the table has '{field}'")
-    listed = keys.find("secondary")
-    secondary = listed.items("an array of fields of summary.json") if listed else []
+    secondary, titles = _read_secondary(keys.find("secondary"))
     for entry in filter(None, [keys.find("metric"), *secondary]):
         if entry.value in TARGET_FIELDS and not keys.find("target"):
             entry.fail(f"{entry.value}: requires the key target")
@@ -84,11 +85,16 @@ def parse(
     objective = find_objective(cells, metric_of_field(field))
     field = field or f"mean_test_{objective.name}"
     aggregates = metric_of_field(field) is not None
-    is_ranked = bool(keys.find("target")) or any(cell.candidates for cell in cells)
-    declared = objective.minimize if aggregates else None
+    has_own_tuning_metric = "metric" in keys.table.value.get("tuning", {})
+    is_tuned = any(cell.candidates for cell in cells) and not has_own_tuning_metric
+    is_ranked = bool(keys.find("target")) or is_tuned
+    declared = objective.minimize if aggregates else _known_direction(field)
     smallest = _read_direction(keys, field, declared, is_needed=aggregates and is_ranked)
     if aggregates:
         objective = replace(objective, minimize=smallest)
+    tuning = _with_tuning_metric(
+        tuning, keys.find("tuning"), objective, cells, find_objective, check_metric
+    )
     target = _read_target(keys.find("target"), objective)
     columns = [*(TARGET_FIELDS if target is not None else ()), *(item.value for item in secondary)]
     return Study(
@@ -103,7 +109,61 @@ def parse(
         objective=objective,
         target=target,
         secondary=tuple(column for column in dict.fromkeys(columns) if column != field),
+        titles=titles,
     )
+
+
+def _read_secondary(entry: Entry | None) -> tuple[list[Entry], dict[str, str]]:
+    """Return the entries that name the further columns, and the headings that they are given."""
+    if entry is None:
+        return [], {}
+    if not isinstance(entry.value, dict):
+        return entry.items("an array of columns, or a table of them by heading"), {}
+    items, titles = [], {}
+    for title in entry.value:
+        items.append(item := entry.child(title))
+        if not title.strip():
+            entry.expected("headings that are not empty")
+        if titles.setdefault(item.scalar(str), title) != title:
+            item.fail(f"secondary: '{item.value}' is listed twice; remove one")
+    return items, titles
+
+
+def _with_tuning_metric(
+    tuning: Tuning,
+    table: Entry | None,
+    objective: Objective,
+    cells: list[Cell],
+    find_objective: Callable[[list[Cell], str | None], Objective],
+    check_metric: Callable[[Entry, list[Cell]], None],
+) -> Tuning:
+    """Add the column that ranks the candidates; by default the validation value of `objective`."""
+    keys = Keys(table) if table else None
+    if keys is None or (entry := keys.find("metric")) is None:
+        if keys and (best := keys.find("best")):
+            best.fail("best: requires the key metric in [tuning]")
+        return replace(tuning, metric=f"mean_val_{objective.name}", objective=objective)
+    field = entry.scalar(str)
+    if field in TARGET_FIELDS or reads_test_data(field):
+        entry.fail(
+            f"metric: tuning must not depend on the test set, as '{field}' does; choose another "
+            f"column, such as 'mean_val_{objective.name}'"
+        )
+    name = metric_of_field(field)
+    if tuning.stopping and name is None:
+        entry.fail(
+            f"metric: '{field}' is known only at the end of a run, so early_stopping cannot use "
+            "it; remove one of them"
+        )
+    check_metric(entry, cells)
+    own = find_objective(cells, name) if name else Objective(field, _known_direction(field), 1.0)
+    smallest = _read_direction(keys, field, own.minimize, is_needed=True)
+    return replace(tuning, metric=field, objective=replace(own, minimize=smallest))
+
+
+def _known_direction(field: str) -> bool | None:
+    """Return whether a field that is no metric of the model is minimized; None if unknown."""
+    return False if field in GOODPUT_FIELDS else None
 
 
 def _read_cells(
@@ -211,6 +271,8 @@ def _read_tuning(entry: Entry | None, seeds: list[int]) -> tuple[Tuning, int]:
     if keys.find("folds") and not 2 <= folds <= _FOLDS_MAX:
         keys.require("folds").expected(f"2 or more, at most {_FOLDS_MAX}")
     own_seeds, stopping = _read_seeds(keys.find("seeds"), seeds[:1]), _read_stopping(keys)
+    for key in ("metric", "best"):  # see `_with_tuning_metric`
+        keys.find(key)
     settings, sources = keys.other_settings(), keys.other_entries()
     # Scenario keys are in tables, so any other key is a misspelled one of [tuning].
     for key, value in entry.value.items():

@@ -10,14 +10,14 @@ import difflib
 import io
 import math
 import os
-import sys
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
 from .. import _files
 from .._errors import DataError, InputError
-from .definition import Candidate, Cell, Study
+from .columns import RunColumns, as_number
+from .definition import TARGET_FIELDS, Candidate, Cell, Study
 from .inputs import Inputs
 from .program import Queries
 from .target_cost import cost_of_target
@@ -33,12 +33,15 @@ class Outcome:
     Attributes:
         value: The trial's metric; None if the run failed or diverged, and NaN if it has completed
             without measuring that metric, as a launched program may.
-        secondary: The numeric fields of summary.json, and the costs of the target if reached.
+        secondary: The numbers at the top level of summary.json, the study's columns, and the costs
+            of the target if reached.
+        unknown: The study's columns that the run does not know, each with the most similar one.
     """
 
     exit_code: int = 0
     value: float | None = None
     secondary: dict[str, float] = field(default_factory=dict)
+    unknown: dict[str, str | None] = field(default_factory=dict)
     diverged: bool = False
     #: Whether the run reported a problem that it survived, such as the loss of a node.
     degraded: bool = False
@@ -69,7 +72,7 @@ class Trial:
 
     Attributes:
         name: Identifies the trial in messages.
-        metric: The field of summary.json that is its value; in a search, a validation score.
+        metric: The column that is its value; in a search, the tuning metric.
         settings: All overrides of the base scenario.
         scenario: The resolved scenario, as TOML.
         candidate: The values that the trial tries; None unless it belongs to a search.
@@ -192,7 +195,7 @@ class TrialFiles:
                 degraded=summary["status"] == "degraded",
                 error=str(summary["error"] or ""),
                 warnings=[str(warning) for warning in summary["warnings"]],
-                wall_seconds=_number(summary["wall_seconds"]) or 0.0,
+                wall_seconds=as_number(summary["wall_seconds"]) or 0.0,
                 ended_at=int(dict(summary.get("stopping", {})).get(trial.position_key, 0)),
                 is_launched="result" not in summary,
                 is_projected="target" in summary,
@@ -202,24 +205,29 @@ class TrialFiles:
             return None
         if outcome.exit_code != 0:
             return outcome
-        name = trial.metric
-        outcome.value = _number(summary.get(name))
-        outcome.secondary = self._read_secondary(trial, summary)
+        study, name = self._study, trial.metric
+        is_tuning = trial.candidate is not None
+        columns = RunColumns(trial.folder, summary, study.functions, hides_test_data=is_tuning)
+        outcome.value = columns.value(name)
+        if not is_tuning:
+            self._read_secondary(trial, summary, columns, outcome)
         if outcome.value is not None:
             return outcome
         # The summary has null for both missing and non-finite values. The runtime's metrics tell
         # them apart.
-        if name in summary and self._queries.metrics(trial.folder).final.get(name) is not None:
+        if name in study.functions:
+            outcome.diverged = is_tuning  # such a candidate is out
+            outcome.value = None if is_tuning else math.nan
+        elif name in summary and self._queries.metrics(trial.folder).final.get(name) is not None:
             outcome.diverged, outcome.error = True, f"{name} is not finite"
-        elif not (trial.candidate or self._study.is_metric_given):
+        elif not (is_tuning or study.is_metric_given):
             outcome.value = math.nan
         else:
-            fields = [key for key, value in summary.items() if _number(value) is not None]
-            similar = difflib.get_close_matches(name, fields, n=1)
-            example = f", such as '{similar[0]}'" if similar else ""
+            similar = _most_similar(name, columns)
+            example = f", such as '{similar}'" if similar else ""
             raise InputError(
-                f"{self._study.name}: {file} has no numeric field '{name}'; set `metric` to one "
-                f"of its fields{example}"
+                f"{study.name}: {file} has no numeric field '{name}'; set "
+                f"`{'tuning.' if is_tuning else ''}metric` to one of its fields{example}"
             )
         return outcome
 
@@ -239,13 +247,28 @@ class TrialFiles:
         except (csv.Error, KeyError, TypeError, ValueError):
             return {}
 
-    def _read_secondary(self, trial: Trial, summary: dict[str, Any]) -> dict[str, float]:
+    def _read_secondary(
+        self, trial: Trial, summary: dict[str, Any], columns: RunColumns, outcome: Outcome
+    ) -> None:
         study = self._study
-        if study.target is not None and trial.candidate is None:
+        values = {name: as_number(value) for name, value in summary.items()}
+        for name in study.secondary:
+            if name not in TARGET_FIELDS:
+                values[name] = columns.value(name)
+                if not columns.has(name):
+                    outcome.unknown[name] = _most_similar(name, columns)
+        if study.target is not None:
             run = self._queries.metrics(trial.folder)
-            summary = summary | cost_of_target(run, study.target, study.objective)
-        values = {name: _number(value) for name, value in summary.items()}
-        return {name: value for name, value in values.items() if value is not None}
+            costs = cost_of_target(run, study.target, study.objective)
+            values |= {name: as_number(value) for name, value in costs.items()}
+        outcome.secondary = {name: value for name, value in values.items() if value is not None}
+
+
+def _most_similar(name: str, columns: RunColumns) -> str | None:
+    """Suggest a column for an unknown name, which may be the start or the end of its path."""
+    names = columns.names()
+    longer = [own for own in names if f".{name}." in f".{own}."]
+    return next(iter(longer or difflib.get_close_matches(name, names, n=1)), None)
 
 
 def _assumption(summary: dict[str, Any]) -> str:
@@ -262,8 +285,3 @@ def _text_or_nothing(file: Path) -> str:
         return _files.read_text(file)
     except DataError:
         return ""
-
-
-def _number(value: Any) -> float | None:
-    is_number = isinstance(value, (int, float)) and not isinstance(value, bool)
-    return float(value) if is_number and abs(value) <= sys.float_info.max else None

@@ -1,4 +1,4 @@
-"""Chooses the values of a cell's tuned keys from the validation scores of its candidates."""
+"""Chooses the values of a cell's tuned keys from the scores of its candidates."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from .trial import Trial
 class Search:
     """The outcome of a cell's tuning trials.
 
-    The best candidate has the best mean, over its seeds and folds, of the last validation score.
+    The best candidate has the best mean, over its seeds and folds, of the tuning metric.
     Candidates with a trial that diverged or was stopped early are out. Ties favor earlier ones.
     Nothing is chosen while a trial is unfinished or has failed, because it might have won.
 
@@ -30,7 +30,7 @@ class Search:
     def __init__(self, study: Study, cell: Cell, trials: list[Trial]) -> None:
         self.cell = cell
         self.trials = trials
-        self._objective = study.objective
+        self._objective = study.tuning.objective
         values = defaultdict(list)
         for trial in trials:
             values[trial.candidate].append(trial.result.value if trial.result else None)
@@ -86,7 +86,9 @@ class Search:
 
 
 def trials_csv(study: Study, searches: Iterable[Search]) -> str:
-    """Return tuning.csv: each trial's values and last validation score, and which were chosen."""
+    """Return tuning.csv: each trial's values and score, and which were chosen."""
+    tuning = study.tuning
+    title = f"validation {tuning.objective.name}" if tuning.is_by_validation else tuning.metric
     rows = []
     keys: dict[str, str] = {}
     for search in searches:
@@ -105,7 +107,7 @@ def trials_csv(study: Study, searches: Iterable[Search]) -> str:
                     "seed": trial.seed,
                     "fold": trial.fold,
                     "status": trial.status,
-                    f"validation {study.objective.name}": score,
+                    title: score,
                     "chosen": trial.candidate is search.best,
                 }
             )
