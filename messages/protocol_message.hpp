@@ -116,6 +116,12 @@ struct protocol_message {
   }
 };
 
+/// Whether `label` is the `protocol_message::label` of a control message.
+constexpr bool is_control_label(std::string_view label) noexcept {
+  return label == "probe" || label == "probe_answer" || label == "closed"
+         || label == "acknowledgment";
+}
+
 template <class T>
 auto inspect(auto& f, message_field<T>& field) {
   return f(field.name, field.value);

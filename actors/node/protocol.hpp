@@ -272,6 +272,9 @@ struct federated_rounds {
   bool on_demand_clients = false;
   /// Whether a round may end without the uploads of slow clients.
   bool has_deadline = false;
+  /// An asynchronous server discards an upload that is more rounds old; -1 for
+  /// no limit.
+  int64_t max_staleness = -1;
 
   int64_t concurrency_of(int64_t clients) const noexcept {
     return concurrency > 0 ? concurrency : clients;

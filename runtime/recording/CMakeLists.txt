@@ -6,6 +6,7 @@ target_sources(caps_delta_codec PRIVATE format/delta_codec.cpp)
 target_sources(caps_recording PRIVATE $<TARGET_OBJECTS:caps_delta_codec>)
 
 caps_sources(recording GROUP store
+  format/fork_parent.cpp
   format/lock_probe.cpp
   format/metric_reader.cpp
   format/near_miss.cpp
@@ -22,8 +23,10 @@ caps_sources(recording GROUP store
   format/snapshot_fields.cpp
   format/state_upgrade.cpp
   format/stored_snapshot.cpp
+  format/timeline/client_availability.cpp
   format/timeline/critical_path.cpp
   format/timeline/event_index.cpp
+  format/timeline/participation.cpp
   format/timeline/recorded_network.cpp
   format/timeline/round_index.cpp
   format/timeline/run_timeline.cpp
@@ -53,7 +56,6 @@ caps_sources(recording GROUP replay
   replay/abnormal_value.cpp
   replay/divergence.cpp
   replay/fork.cpp
-  replay/fork_parent.cpp
   replay/job_replay.cpp
   replay/kernel_selection.cpp
   replay/pending_deliveries.cpp

@@ -58,9 +58,11 @@ caps_sources(reporting GROUP viewer
   viewer/layer_statistics.cpp
   viewer/live_recording.cpp
   viewer/node_spread.cpp
+  viewer/population.cpp
   viewer/predictions.cpp
   viewer/run_overview.cpp
   viewer/run_panels.cpp
+  viewer/saved_forks.cpp
   viewer/viewer_api.cpp
   viewer/viewed_run.cpp
   viewer/viewer.cpp

@@ -111,6 +111,11 @@ run_plan make_plan(loaded_scenario loaded, setup_phase* setup) {
   // Describe the run for the reports.
   auto metrics = select_metrics(scenario, samples.directions);
   auto facts = derive_facts(scenario, training);
+  // A resolved scenario has every key, including the one that only runs set, so
+  // it does not show which keys the user has chosen.
+  facts.outline.states_step_time
+    = locations.is_set("compute.step_time")
+      && !locations.is_set("compute.measured_step_time");
   facts.step_rate
     = estimate_step_rate(scenario, samples, training, nodes, locations);
 

@@ -61,6 +61,8 @@ run_facts derive_facts(const scenario& scenario,
       = (needs.rounds ? 1 : scenario.nodes) * training.steps_total();
   }
   result.rounds = needs.rounds;
+  if (const auto& rounds = needs.rounds)
+    result.outline.uploads = {rounds->asynchronous, rounds->max_staleness};
   result.shares_steps = needs.shared_steps;
   result.is_ring = protocol.forms_ring();
   result.uses_mixing

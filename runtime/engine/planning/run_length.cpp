@@ -229,7 +229,9 @@ run_plan with_length(run_plan plan, int64_t length) {
   training.times = {};
   plan.scenario.evaluation_every = {.count = 1};
   training.evaluation_intervals = {length};
+  auto states_step_time = plan.facts.outline.states_step_time;
   plan.facts = derive_facts(plan.scenario, training);
+  plan.facts.outline.states_step_time = states_step_time;
   return plan;
 }
 

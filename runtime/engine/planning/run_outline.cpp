@@ -55,6 +55,12 @@ std::string run_outline::json() const {
                         {"host_profile", host_profile}};
   if (!roles.owners.empty())
     fields["owners"] = roles.owners;
+  if (uploads) {
+    fields["asynchronous"] = uploads->is_asynchronous;
+    fields["max_staleness"] = uploads->max_staleness;
+  }
+  if (states_step_time)
+    fields["states_step_time"] = true;
   return fields.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
 }
 
@@ -97,6 +103,12 @@ run_outline run_outline::parse(std::string_view text,
   } catch (const nlohmann::json::exception&) {
     require(false, "owners");
   }
+  std::optional<upload_rule> rule;
+  if (fields.contains("asynchronous")) {
+    require(fields["max_staleness"].is_number_integer(), "max_staleness");
+    rule = {fields["asynchronous"] == true,
+            fields["max_staleness"].get<int64_t>()};
+  }
   return {name("model"),
           name("dataset"),
           name("topology"),
@@ -104,7 +116,9 @@ run_outline run_outline::parse(std::string_view text,
            std::move(owners)},
           steps.get<int64_t>(),
           name("target_note"),
-          name("host_profile")};
+          name("host_profile"),
+          rule,
+          fields["states_step_time"] == true};
 }
 
 } // namespace caps

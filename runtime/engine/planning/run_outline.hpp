@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -44,6 +45,14 @@ struct node_roles {
   }
 };
 
+/// Says when the upload of a federated client is late.
+struct upload_rule {
+  /// If false, an upload must arrive before its round ends.
+  bool is_asynchronous = false;
+  /// See `federated_rounds::max_staleness`.
+  int64_t max_staleness = -1;
+};
+
 /// A short description of a run, for reports and the viewer. It is saved with
 /// the results, so that they can describe the run without rebuilding its plan,
 /// which needs the run's code and data.
@@ -60,6 +69,10 @@ struct run_outline {
   std::string target_note{};
   /// The name of the host costs that the simulated network charges.
   std::string host_profile{};
+  /// Unset if the run is not federated, or if its outline does not say.
+  std::optional<upload_rule> uploads{};
+  /// Whether the user has set the step time, even if to its default value.
+  bool states_step_time = false;
 
   /// Returns a text such as "8 nodes (ring)" or "6 clients, 2 sites, 1 server".
   std::string describe_nodes() const;

@@ -49,7 +49,7 @@ struct recording_table {
 ///   the hosts' clocks)
 /// - in a fork: changes (a JSON array of {after, set}), prefix_length (the
 ///   number of leading events whose order comes from a real-clock recording),
-///   parent ({path, after, time, fingerprint}; see replay/fork_parent.hpp)
+///   parent ({path, after, time, fingerprint}; see fork_parent.hpp)
 /// - after the run: ended ({code, text, status, warnings, excluded_nodes}),
 ///   events (the count), chain (of the last event)
 ///

@@ -146,6 +146,9 @@ run_plan plan_without_events_of(recording_file& file,
     throw input_error(fmt::format("{}: the model built from the scenario does "
                                   "not match the recorded parameter layout",
                                   path));
+  if (auto outline = file.meta(outline_key))
+    plan.facts.outline.states_step_time
+      = run_outline::parse(*outline, path).states_step_time;
   // Prefer the recorded warnings, whose locations refer to the user's scenario
   // file instead of the copy in the recording.
   auto warnings

@@ -247,6 +247,7 @@ json_object metrics_json(const finished_run& run) {
                      {"epsilon", json_real(run.epsilon)},
                      {"target_note", run.outline.target_note},
                      {"host_profile", run.outline.host_profile},
+                     {"states_step_time", run.outline.states_step_time},
                      {"charts", charts_json()},
                      {"rounds", rounds_json(run)},
                      {"protocol_metrics", protocol_metrics_json(run)},

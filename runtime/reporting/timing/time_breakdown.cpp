@@ -53,7 +53,7 @@ std::string mean_time_text(const time_breakdown& breakdown) {
   auto shares = time_shares_text(breakdown);
   auto causes = awaited_text(breakdown);
   return fmt::format(
-    "On average, a {} trains for {}{}{}.{}", breakdown.training_role,
+    "On average, a {} is in the run for {}{}{}.{}", breakdown.training_role,
     clock_text(mean_time(breakdown).total()), shares.empty() ? "" : ": ",
     shares, causes.empty() ? "" : " It waits for " + causes + ".");
 }

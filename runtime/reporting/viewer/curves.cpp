@@ -172,12 +172,18 @@ size_t size_of(const node_state& state) {
   return result;
 }
 
+/// Whether the run has several peers that each hold the whole model.
+bool has_mean_of_peers(recording_file& file) {
+  return std::ranges::count(file.nodes(), "peer", &recorded_node::role) > 1
+         && file.roles().owners.empty() && file.meta("layout") != "[]";
+}
+
 /// Computes "mean_distance": the L2 distance of each peer's parameters from the
 /// mean, at each epoch, step or round with snapshots. Subsamples these if there
 /// is too much to read.
 std::vector<metric_point> distances_to_mean(recording_file& file,
                                             const event_index& events) {
-  if (!file.roles().owners.empty()) // no peer has a whole model
+  if (!has_mean_of_peers(file))
     return {};
   std::vector<int64_t> peers;
   std::vector<uint32_t> peer_indices;
@@ -192,7 +198,7 @@ std::vector<metric_point> distances_to_mean(recording_file& file,
   size_t stride = 1;
   for (size_t i = 0; i < ends.size(); i += stride) {
     auto place = events.place_of(ends[i]);
-    if (peers.size() < 2 || place == indexed_event::no_event)
+    if (place == indexed_event::no_event)
       break;
     try {
       auto mean = mean_of(states, peers, ends[i]);
@@ -271,10 +277,10 @@ std::vector<std::string> curves::names() const {
     return name.starts_with("edge.")
            || (last > 0 && name.find_first_not_of(digits, last) == name.npos);
   });
-  if (events_.size() > 0)
-    result.emplace_back(mean_distance);
-  else
+  if (events_.size() == 0)
     std::erase(result, waited);
+  else if (has_mean_of_peers(file_))
+    result.emplace_back(mean_distance);
   return result;
 }
 
@@ -319,6 +325,7 @@ curve_bundle curves::between(const std::string& name, int64_t from, int64_t to,
     auto part = std::floor(static_cast<double>(begin->time - from) / width);
     auto limit = static_cast<double>(from) + (part + 1) * width;
     const metric_point* latest = nullptr;
+    auto first = begin;
     do {
       auto& own = sums[begin->node];
       if (std::isfinite(begin->value)) {
@@ -332,7 +339,8 @@ curve_bundle curves::between(const std::string& name, int64_t from, int64_t to,
     } while (begin < end && static_cast<double>(begin->time) < limit);
     if (latest != nullptr)
       result.times.push_back(latest->time);
-    for (size_t i = 0; i < nodes; ++i) {
+    for (; first < begin; ++first) {
+      auto i = first->node;
       auto own = std::exchange(sums[i], {});
       if (own.count == 0)
         continue;

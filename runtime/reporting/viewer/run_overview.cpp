@@ -12,6 +12,7 @@
 #include <toml++/toml.h>
 
 #include <algorithm>
+#include <optional>
 #include <ranges>
 #include <unordered_map>
 
@@ -66,8 +67,14 @@ json nodes_json(recording_file& file, const event_index& events) {
   return result;
 }
 
-/// Returns the topology's edges and any others that carried messages.
-json edges_json(const recording_file& file, const event_index& events) {
+/// Returns the topology's edges and any others that carried messages, with the
+/// traffic of the first `count` events.
+/// @param node if set, only the edges from and to this node
+json edges_json(const recording_file& file, const event_index& events,
+                size_t count, std::optional<size_t> node) {
+  auto is_wanted = [&](size_t from, size_t to) {
+    return !node || from == *node || to == *node;
+  };
   auto key = [](size_t from, size_t to) {
     return static_cast<uint64_t>(from) << 32 | static_cast<uint64_t>(to);
   };
@@ -78,24 +85,29 @@ json edges_json(const recording_file& file, const event_index& events) {
     indices[file.nodes()[i].id] = i;
   for (size_t i = 0; i < file.nodes().size(); ++i)
     for (auto id : file.nodes()[i].neighbors)
-      if (auto other = indices.find(id); other != indices.end())
+      if (auto other = indices.find(id);
+          other != indices.end() && is_wanted(i, other->second))
         sums[key(i, other->second)];
-  for (size_t i = 0; i < events.size(); ++i) {
+  for (size_t i = 0; i < count; ++i) {
     const auto& event = events[i];
-    if (!event.travels())
+    auto from = static_cast<size_t>(event.source),
+         to = static_cast<size_t>(event.node);
+    if (!event.travels() || event.node < 0 || !is_wanted(from, to))
       continue;
-    auto& sum = sums[key(static_cast<size_t>(event.source),
-                         static_cast<size_t>(event.node))];
+    auto& sum = sums[key(from, to)];
     ++sum.messages;
     sum.bytes += event.bytes;
     sum.latency += event.time - events.begin_of(event);
   }
   auto all = json::array();
-  if (sums.size() > edges_max)
+  if (sums.size() > edges_max && !node)
     return all;
+  if (sums.size() > edges_max)
+    std::erase_if(sums,
+                  [](const auto& entry) { return entry.second.messages == 0; });
   auto keys = std::ranges::to<std::vector>(std::views::keys(sums));
   std::ranges::sort(keys);
-  for (auto edge : keys) {
+  for (auto edge : keys | std::views::take(edges_max)) {
     const auto& sum = sums[edge];
     all.push_back({edge >> 32, edge & 0xffffffff, sum.messages, sum.bytes,
                    sum.messages == 0 ? 0 : sum.latency / sum.messages});
@@ -125,7 +137,13 @@ json facts_of(recording_file& file, const event_index& events) {
           {"has_model", file.meta("layout") != "[]"},
           {"first", file.first()},
           {"nodes", nodes_json(file, events)},
-          {"edges", edges_json(file, events)}};
+          {"edges", edges_json(file, events, events.size(), std::nullopt)}};
+}
+
+json edges_of(const recording_file& file, const event_index& events,
+              size_t node, uint32_t event) {
+  return edges_json(file, events,
+                    event == indexed_event::no_event ? 0 : event + 1, node);
 }
 
 } // namespace caps

@@ -18,4 +18,10 @@ int64_t end_of(recording_file& file, const event_index& events);
 nlohmann::ordered_json facts_of(recording_file& file,
                                 const event_index& events);
 
+/// Returns the edges from and to a node, with their traffic up to `event`. The
+/// node and the event are indices, as in `event_index`.
+nlohmann::ordered_json edges_of(const recording_file& file,
+                                const event_index& events, size_t node,
+                                uint32_t event);
+
 } // namespace caps

@@ -6,6 +6,7 @@
 
 #include "runtime/reporting/viewer/run_panels.hpp"
 
+#include "runtime/engine/planning/scenario_change.hpp"
 #include "runtime/reporting/viewer/node_spread.hpp"
 
 #include <algorithm>
@@ -29,22 +30,95 @@ constexpr int32_t opening_steps = 3;
 /// A straggler computes at least this many times as long as the median node.
 constexpr double straggler_ratio = 1.4;
 
-/// Lists the parts of a node's `spans`; `nullopt` if there are more than
-/// `limit` spans, or three times as many parts.
-std::optional<json> parts_json(const run_timeline& timeline, size_t node,
-                               std::span<const timeline_span> spans,
-                               size_t limit) {
-  if (spans.size() > limit)
-    return std::nullopt;
+/// Appends `part`, and replaces the periods in `window` in which the node is
+/// offline. Returns false if `to` grows beyond `limit`.
+bool append_part(const client_availability& availability, size_t node,
+                 activity_part part, time_window window, size_t limit,
+                 json& to) {
+  while (part.begin < part.end && to.size() <= limit) {
+    auto status = part.activity == node_activity::down
+                    ? client_availability::status{}
+                    : availability.at(node, std::max(part.begin, window.from));
+    auto end
+      = status.until > window.to ? part.end : std::min(part.end, status.until);
+    if (status.is_online)
+      to.push_back({part.begin, end, part.activity, part.node});
+    else
+      to.push_back({part.begin, end, node_activity::offline, -1});
+    part.begin = end;
+  }
+  return to.size() <= limit;
+}
+
+/// Lists the parts of a node's spans in `window`; `nullopt` if there are more
+/// than `limit` spans, or three times as many parts.
+std::optional<json> parts_json(const run_timeline& own, size_t node,
+                               time_window window, size_t limit) {
   auto result = json::array();
-  for (const auto& span : spans)
-    for (const auto& part : timeline.parts_of(node, span)) {
-      if (part.end > part.begin)
-        result.push_back({part.begin, part.end, part.activity, part.node});
-      if (result.size() > 3 * limit)
-        return std::nullopt;
-    }
+  // Appends the parts that `timeline` has within `valid`.
+  auto append = [&](const run_timeline& timeline, time_window valid) {
+    const auto& all = timeline.spans()[node].all();
+    auto begin = first_after(all, std::max(window.from, valid.from));
+    auto end = std::ranges::upper_bound(begin, all.end(),
+                                        std::min(window.to, valid.to), {},
+                                        &timeline_span::begin);
+    if (std::cmp_greater(end - begin, limit))
+      return false;
+    for (const auto& span : std::span{begin, end})
+      for (auto part : timeline.parts_of(node, span)) {
+        part.begin = std::max(part.begin, valid.from);
+        part.end = std::min(part.end, valid.to);
+        if (!append_part(own.availability(), node, part, window, 3 * limit,
+                         result))
+          return false;
+      }
+    return true;
+  };
+  int64_t forked = 0;
+  if (auto shared = own.fork_point();
+      shared != indexed_event::no_event
+      && window.from < own.events()[shared].time) {
+    forked = own.events()[shared].time;
+    if (!append(own.as_of(shared), {0, forked}))
+      return std::nullopt;
+  }
+  if (!append(own, {forked, client_availability::never}))
+    return std::nullopt;
   return result;
+}
+
+/// Returns `summarize_spans`, with '_' where the node is offline.
+std::string shades_of(const run_timeline& timeline, size_t node,
+                      time_window window, size_t columns) {
+  auto result = summarize_spans(timeline.spans()[node].all(), window.from,
+                                window.to, columns);
+  auto width = static_cast<double>(window.to - window.from)
+               / static_cast<double>(columns);
+  for (size_t i = 0; i < columns; ++i) {
+    auto middle
+      = window.from + std::llround(width * (static_cast<double>(i) + 0.5));
+    if (result[i] != '!' && middle >= 0 && middle <= timeline.events().end()
+        && !timeline.availability().at(node, middle).is_online)
+      result[i] = '_';
+  }
+  return result;
+}
+
+/// Returns the mean duration in nanoseconds of a node's computations that begin
+/// at the event `first` or later, and end before `last`; 0 if there is none.
+double mean_compute_time(const run_timeline& timeline, size_t node,
+                         uint32_t first, uint32_t last) {
+  const auto& events = timeline.events();
+  auto count = std::ranges::count_if(events.of_node(node), [&](uint32_t i) {
+    return i < last && events.is_computation(events[i])
+           && events[i].cause >= first;
+  });
+  int64_t sum = 0;
+  for (uint32_t begin = 0; const auto& span : timeline.spans()[node].all())
+    if (std::exchange(begin, span.last) >= first && span.last < last
+        && span.activity == node_activity::computing)
+      sum += span.end - span.begin;
+  return count == 0 ? 0 : static_cast<double>(sum) / static_cast<double>(count);
 }
 
 /// Returns a digit for each of `columns` equal time bins: the `node_activity`
@@ -116,10 +190,30 @@ int64_t run_panels::opening() const {
   return reached.time;
 }
 
-json run_panels::stragglers() const {
-  auto time_of = [&](size_t node) {
-    return static_cast<double>(spans_[node].mean_compute_time());
+json run_panels::straggler_periods() const {
+  std::vector<int64_t> starts{0};
+  for (const auto& change : parse_changes(file_.meta("changes").value_or("[]")))
+    starts.push_back(change.after + 1);
+  auto index_of = [&](size_t period) {
+    if (period == starts.size())
+      return indexed_event::no_event;
+    return static_cast<uint32_t>(
+      std::clamp<int64_t>(starts[period] - events_.number_of(0), 0,
+                          static_cast<int64_t>(events_.size())));
   };
+  auto result = json::array();
+  for (size_t i = 0; i < starts.size(); ++i)
+    result.push_back(
+      {{"first", starts[i]},
+       {"stragglers", stragglers(index_of(i), index_of(i + 1))}});
+  return result;
+}
+
+json run_panels::stragglers(uint32_t first, uint32_t last) const {
+  std::vector<double> times;
+  for (size_t i = 0; i < nodes_; ++i)
+    times.push_back(mean_compute_time(timeline_, i, first, last));
+  auto time_of = [&](size_t node) { return times[node]; };
   std::vector<size_t> nodes;
   for (size_t i = 0; i < nodes_; ++i)
     if (time_of(i) > 0 && file_.nodes()[i].id < roles_.training_nodes)
@@ -139,19 +233,13 @@ json run_panels::lanes(time_window window, const std::vector<size_t>& nodes,
   for (auto i : nodes) {
     if (i >= nodes_)
       continue;
-    const auto& own = spans_[i].all();
-    auto begin = first_after(own, window.from);
-    auto end = std::partition_point(begin, own.end(),
-                                    [&](const timeline_span& interval) {
-                                      return interval.begin <= window.to;
-                                    });
     json lane{{"node", i}};
     // If the spans would be narrower than three columns on average, send one
     // summary per column instead.
-    if (auto parts = parts_json(timeline_, i, {begin, end}, columns / 3)) {
+    if (auto parts = parts_json(timeline_, i, window, columns / 3)) {
       lane["spans"] = *std::move(parts);
     } else {
-      lane["shades"] = summarize_spans(own, window.from, window.to, columns);
+      lane["shades"] = shades_of(timeline_, i, window, columns);
       lane["causes"] = main_causes(timeline_, i, window, columns);
     }
     all.push_back(std::move(lane));
@@ -197,7 +285,8 @@ json run_panels::traffic(time_window window, size_t limit) const {
   return result;
 }
 
-json run_panels::moment(uint32_t event, const std::string& metric) {
+json run_panels::moment(uint32_t event, const std::string& metric,
+                        const std::vector<size_t>& chosen) {
   auto nodes = json::array();
   // A message is in flight if it was sent up to `event` and arrives later. No
   // message spans more than `max_event_gap` events, which bounds the search.
@@ -210,11 +299,12 @@ json run_panels::moment(uint32_t event, const std::string& metric) {
     if (message.travels() && message.node >= 0 && message.cause <= event)
       ++inbox[static_cast<size_t>(message.node)];
   }
-  for (size_t i = 0; i < nodes_; ++i) {
+  const auto& history = timeline_.as_of(event);
+  for (auto i : chosen) {
     const auto& own = events_.of_node(i);
     auto later = std::ranges::lower_bound(own, next);
     auto last = later == own.begin() ? indexed_event::no_event : *(later - 1);
-    auto now = timeline_.part_after(i, event);
+    auto now = history.part_after(i, event);
     nodes.push_back(
       {now.activity, now.node,
        last == indexed_event::no_event ? 0 : events_[last].step, inbox[i],
@@ -224,9 +314,19 @@ json run_panels::moment(uint32_t event, const std::string& metric) {
   json result{{"event", begun ? json(events_.number_of(event)) : nullptr},
               {"time", begun ? events_[event].time : 0},
               {"nodes", std::move(nodes)}};
-  if (!metric.empty())
-    result["values"] = curves_.at(metric, event);
+  if (!metric.empty()) {
+    auto values = curves_.at(metric, event);
+    auto& list = result["values"] = json::array();
+    for (auto i : chosen)
+      list.push_back(values[i]);
+  }
   return result;
+}
+
+bool run_panels::scores_joined_model(const std::string& metric) const {
+  auto column = parse_metric_column(metric);
+  return !roles_.owners.empty() && column
+         && column->declaration->nodes == column_nodes::result;
 }
 
 json run_panels::spread(const curve_bundle& all, const std::string& metric) {
@@ -241,14 +341,15 @@ json run_panels::spread(const curve_bundle& all, const std::string& metric) {
   if (nodes.size() == 1)
     name = nodes[0] < nodes_ ? file_.nodes()[nodes[0]].name : "all";
   auto column = parse_metric_column(metric);
+  auto is_joined = scores_joined_model(metric);
   auto [low, middle, high]
     = column ? spread_at(all.times, curves_.aggregate(*column))
              : spread_of(all, nodes, spans_, timeline_.rounds());
   auto is_maximum
     = column && column->declaration->aggregation == column_aggregation::maximum;
-  return {{"of", name},
+  return {{"of", is_joined ? "joined model" : name},
           {"aggregation", is_maximum ? "maximum" : "mean"},
-          {"count", nodes.size()},
+          {"count", is_joined ? 1 : nodes.size()},
           {"low", low},
           {"middle", middle},
           {"high", high}};
@@ -257,12 +358,16 @@ json run_panels::spread(const curve_bundle& all, const std::string& metric) {
 json run_panels::curve(const std::string& name, time_window window,
                        size_t points, const std::vector<size_t>& nodes) {
   auto all = curves_.between(name, window.from, window.to, points);
+  auto summary = spread(all, name);
   auto chosen = json::array();
-  for (size_t i = 0; i < all.nodes.size(); ++i)
-    if (!all.nodes[i].empty()
-        && (nodes.empty() || std::ranges::contains(nodes, i)))
-      chosen.push_back({{"node", i < nodes_ ? json(i) : json(nullptr)},
-                        {"values", all.nodes[i]}});
+  if (scores_joined_model(name)) // every node reports the same score
+    chosen.push_back({{"node", nullptr}, {"values", summary["middle"]}});
+  else
+    for (size_t i = 0; i < all.nodes.size(); ++i)
+      if (!all.nodes[i].empty()
+          && (nodes.empty() || std::ranges::contains(nodes, i)))
+        chosen.push_back({{"node", i < nodes_ ? json(i) : json(nullptr)},
+                          {"values", all.nodes[i]}});
   auto non_finite = json::array();
   for (const auto& point : all.non_finite)
     non_finite.push_back(
@@ -271,7 +376,7 @@ json run_panels::curve(const std::string& name, time_window window,
   return {{"times", all.times},
           {"curves", std::move(chosen)},
           {"non_finite", std::move(non_finite)},
-          {"spread", spread(all, name)}};
+          {"spread", std::move(summary)}};
 }
 
 } // namespace caps

@@ -33,6 +33,7 @@ public:
   bool read(std::chrono::nanoseconds time);
 
   const event_index& events() const noexcept { return events_; }
+  const run_timeline& timeline() const noexcept { return timeline_; }
   curves& numbers() noexcept { return curves_; }
 
   /// Returns the typical step time in nanoseconds: the median gradient time, or
@@ -44,8 +45,14 @@ public:
   int64_t opening() const;
 
   /// Returns the nodes whose computations take much longer than the median
-  /// node's, as pairs of an index and that ratio, the slowest first.
-  nlohmann::ordered_json stragglers() const;
+  /// node's, as pairs of an index and that ratio, the slowest first. Only the
+  /// computations from the event `first` until before `last` count.
+  nlohmann::ordered_json
+  stragglers(uint32_t first = 0, uint32_t last = indexed_event::no_event) const;
+
+  /// Returns the `stragglers` of each period in which the settings stay the
+  /// same. A fork begins a new period.
+  nlohmann::ordered_json straggler_periods() const;
 
   /// Returns what each of `nodes` did during `window`, for a timeline that is
   /// `columns` wide. Unknown nodes are ignored.
@@ -57,9 +64,11 @@ public:
   /// `limit`. Includes all other events if the total is within the limit.
   nlohmann::ordered_json traffic(time_window window, size_t limit) const;
 
-  /// Returns each node's status after `event` and, unless `metric` is empty,
-  /// its latest value of that metric.
-  nlohmann::ordered_json moment(uint32_t event, const std::string& metric);
+  /// Returns each `chosen` node's status after `event` and, unless `metric` is
+  /// empty, its latest value of that metric.
+  /// @pre the nodes exist
+  nlohmann::ordered_json moment(uint32_t event, const std::string& metric,
+                                const std::vector<size_t>& chosen);
 
   /// Returns the series of `nodes` (all if empty), and the `node_spread` of
   /// the training nodes or, if they lack the metric, of the others.
@@ -67,6 +76,7 @@ public:
                                size_t points, const std::vector<size_t>& nodes);
 
 private:
+  bool scores_joined_model(const std::string& metric) const;
   nlohmann::ordered_json spread(const curve_bundle& all,
                                 const std::string& metric);
 

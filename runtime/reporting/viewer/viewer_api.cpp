@@ -7,11 +7,13 @@
 
 #include "messages/base/errors.hpp"
 #include "runtime/os/json_output.hpp"
+#include "runtime/recording/format/fork_parent.hpp"
 #include "runtime/recording/format/recorded_scenario.hpp"
-#include "runtime/recording/replay/fork_parent.hpp"
 #include "runtime/reporting/timing/time_breakdown.hpp"
 #include "runtime/reporting/viewer/layer_statistics.hpp"
+#include "runtime/reporting/viewer/population.hpp"
 #include "runtime/reporting/viewer/run_overview.hpp"
+#include "runtime/reporting/viewer/saved_forks.hpp"
 
 #include <fmt/format.h>
 
@@ -173,6 +175,7 @@ json growth_endpoint(viewer_api& api, const fields& in) {
           {"pace", panels.pace()},
           {"opening", panels.opening()},
           {"stragglers", panels.stragglers()},
+          {"periods", panels.straggler_periods()},
           {"kinds", events.kinds()},
           {"metrics", panels.numbers().names()}};
 }
@@ -202,8 +205,9 @@ json traffic_endpoint(viewer_api& api, const fields& in) {
     static_cast<size_t>(in.number("limit", 1, traffic_events_max)));
 }
 
-/// Returns the state of all nodes after "event", or else after the last event
-/// up to "time". Without either, returns the state before the first event.
+/// Returns the state of "nodes", by default of all, after "event", or else
+/// after the last event up to "time". Without either, returns the state before
+/// the first event.
 json moment_endpoint(viewer_api& api, const fields& in) {
   auto event = in.number_or("event", -1, -1, number_max);
   auto& panels = run_of(api, in).panels(event);
@@ -215,7 +219,44 @@ json moment_endpoint(viewer_api& api, const fields& in) {
            = events.count_until(in.number_or("time", -1, -1, number_max));
            count > 0)
     place = static_cast<uint32_t>(count - 1);
-  return panels.moment(place, in.text("metric"));
+  auto count = panels.timeline().spans().size();
+  auto nodes = in.places("nodes");
+  if (std::ranges::any_of(nodes, [&](size_t i) { return i >= count; }))
+    throw input_error(fmt::format("'nodes': expected indices below {}", count));
+  if (!in.has("nodes")) {
+    nodes.resize(count);
+    std::iota(nodes.begin(), nodes.end(), 0);
+  }
+  return panels.moment(place, in.text("metric"), nodes);
+}
+
+json links_endpoint(viewer_api& api, const fields& in) {
+  auto& run = run_of(api, in);
+  auto event = in.number("event", 0, number_max);
+  const auto& events = run.panels(event).events();
+  auto node = in.number("node", 0, std::ssize(run.file().nodes()) - 1);
+  return {{"edges", edges_of(run.file(), events, static_cast<size_t>(node),
+                             events.place_of(event))}};
+}
+
+const run_timeline& federated_timeline(viewer_api& api, const fields& in) {
+  const auto& result = run_of(api, in).panels().timeline();
+  if (!result.rounds().server())
+    throw input_error("only a federated run has clients");
+  return result;
+}
+
+json population_endpoint(viewer_api& api, const fields& in) {
+  auto [from, to] = in.window();
+  return population_json(
+    federated_timeline(api, in), from, to,
+    static_cast<size_t>(in.number("columns", 1, columns_max)));
+}
+
+json cohort_endpoint(viewer_api& api, const fields& in) {
+  return cohort_json(
+    federated_timeline(api, in), in.number("time", 0, number_max),
+    static_cast<size_t>(in.number_or("limit", lanes_max, 1, lanes_max)));
 }
 
 json curves_endpoint(viewer_api& api, const fields& in) {
@@ -301,7 +342,22 @@ json layers_endpoint(viewer_api& api, const fields& in) {
     other = state_of(api, in.inside("to"), kind);
   else if (in.text("of") == "mean")
     other = mean_state(api, in);
-  return layers_of(own, other ? &*other : nullptr, in.text("layer"));
+  auto result = layers_of(own, other ? &*other : nullptr, in.text("layer"));
+  // With parts, a node's copies of the other parts are never trained.
+  auto owners = run_of(api, in).debugger_file().roles().owners;
+  auto& layers = result["layers"].get_ref<json::array_t&>();
+  auto erased = std::erase_if(layers, [&](const json& layer) {
+    auto found = owners.find(layer["name"].get<std::string>());
+    return found != owners.end()
+           && (!std::ranges::contains(found->second, own.node)
+               || (in.has("to")
+                   && !std::ranges::contains(found->second, other->node)));
+  });
+  if (erased > 0 && layers.empty() && in.has("to"))
+    throw input_error(
+      fmt::format("nodes {} and {} own different parts of the model", own.node,
+                  other->node));
+  return result;
 }
 
 /// Lists the fields of the protocol's own state that the charts can plot.
@@ -333,8 +389,28 @@ json fork_endpoint(viewer_api& api, const fields& in) {
     throw input_error("forking is available only in `caps_runtime viewer`");
   auto path = run_of(api, in).path();
   return {{"recording",
-           api.add(api.helpers().fork(path, in.number("event", 1, number_max),
+           api.add(api.helpers().fork(path, in.number("event", 0, number_max),
                                       in.texts("settings")))}};
+}
+
+json forks_endpoint(viewer_api& api, const fields& in) {
+  auto list = json::array();
+  for (const auto& [path, fork] : find_saved_forks(run_of(api, in).path()))
+    list.push_back({{"file", path.string()},
+                    {"event", fork.event},
+                    {"time", fork.time},
+                    {"settings", fork.settings},
+                    {"recording", json_or_null(api.index_of(path))}});
+  return {{"forks", std::move(list)}};
+}
+
+/// Opens one of the files that `forks_endpoint` lists, and no other.
+json open_fork_endpoint(viewer_api& api, const fields& in) {
+  auto file = in.text("file");
+  if (!find_saved_forks(run_of(api, in).path()).contains(file))
+    throw input_error(
+      fmt::format("'{}' is not a saved fork of this recording", file));
+  return {{"recording", api.add(file)}};
 }
 
 /// Returns the scenario with the changes that are in effect at "event".
@@ -364,6 +440,9 @@ constexpr std::array api_endpoints{
   api_endpoint{"lanes", lanes_endpoint},
   api_endpoint{"traffic", traffic_endpoint},
   api_endpoint{"moment", moment_endpoint},
+  api_endpoint{"links", links_endpoint},
+  api_endpoint{"population", population_endpoint},
+  api_endpoint{"cohort", cohort_endpoint},
   api_endpoint{"curves", curves_endpoint},
   api_endpoint{"apart", divergence_endpoint},
   api_endpoint{"breakdown", breakdown_endpoint},
@@ -375,6 +454,8 @@ constexpr std::array api_endpoints{
   api_endpoint{"predictions", predictions_endpoint,
                viewer_api::thread::debugger},
   api_endpoint{"fork", fork_endpoint, viewer_api::thread::launcher},
+  api_endpoint{"forks", forks_endpoint, viewer_api::thread::launcher},
+  api_endpoint{"open_fork", open_fork_endpoint, viewer_api::thread::launcher},
   api_endpoint{"tour", tour_endpoint, viewer_api::thread::launcher},
 };
 

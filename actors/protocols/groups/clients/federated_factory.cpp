@@ -38,7 +38,8 @@ server_requirements federated_factory::servers() const {
             .asynchronous = own.asynchronous,
             .compares_uploads = !common_.aggregation.is_mean(),
             .on_demand_clients = has_on_demand_clients(),
-            .has_deadline = common_.deadline.count() > 0}};
+            .has_deadline = common_.deadline.count() > 0,
+            .max_staleness = common_.max_staleness}};
 }
 
 std::optional<double> federated_factory::outer_optimizer_vectors() const {

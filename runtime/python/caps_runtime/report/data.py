@@ -138,6 +138,8 @@ class RunData:
     target_note: str
     #: `network.host_profile`: the framework whose measured communication overheads are simulated.
     host_profile: str
+    #: Whether the user has set `compute.step_time`, even if to its default value.
+    states_step_time: bool
     #: The guarantee of a run with differential privacy, if it was computed.
     epsilon: float | None
     #: The rows of metrics.csv: node, position, step, time, total_bytes (of all nodes), and the
@@ -189,6 +191,8 @@ class RunData:
     @cached_property
     def assumes_step_time(self) -> bool:
         """Whether a simulated node has the default step time, which describes no real device."""
+        if self.states_step_time:
+            return False
         settings = dict(self.settings)
         tables = [key.removesuffix("step_time") for key in settings if key.endswith(".step_time")]
         # [compute] applies to no node if every node has a table of its own.

@@ -184,7 +184,8 @@ constexpr std::array commands{
     "  transfer  for a message that is being transmitted or queued\n"
     "  timer     for a timer, such as the timeout for a lost message\n"
     "A node is idle if it has not started, has finished, sits out a round, or\n"
-    "never continues. 'since' is the start of the whole wait.",
+    "never continues. A federated client is offline if its availability trace\n"
+    "says so. 'since' is the start of the whole wait.",
     nodes_command, nullptr},
   replay_command{
     "show",

@@ -247,14 +247,13 @@ struct current_activity {
 };
 
 /// Describes the cause of a part of a wait; empty if it is unknown.
-std::string reason_text(recording_file& file, const timeline_span& span,
-                        const activity_part& part) {
+std::string reason_text(recording_file& file, const event_index& events,
+                        const timeline_span& span, const activity_part& part) {
   auto id_of
     = [&](int32_t i) { return file.nodes()[static_cast<size_t>(i)].id; };
   if (span.receiver >= 0)
     return fmt::format("its own messages to node {}", id_of(span.receiver));
   if (part.arrival != indexed_event::no_event) {
-    const auto& events = file.timeline().events();
     const auto& message = events[part.arrival];
     return fmt::format("{} in flight from {} to {}",
                        events.kinds()[message.kind], id_of(message.source),
@@ -273,22 +272,26 @@ std::string reason_text(recording_file& file, const timeline_span& span,
 /// @param index into `recording_file::nodes`
 current_activity activity_at_cursor(session& debugger, size_t index) {
   constexpr std::array names{"idle",     "computing", "waiting", "down",
-                             "transfer", "latency",   "timer"};
+                             "transfer", "latency",   "timer",   "offline"};
   auto& file = debugger.file();
-  const auto& timeline = file.timeline();
+  auto event = file.timeline().events().place_of(debugger.place().position());
+  const auto& timeline = file.timeline().as_of(event);
   const auto& loaded = timeline.events();
-  auto event = loaded.place_of(debugger.place().position());
   auto span = timeline.span_after(index, event);
   // If the timeline could not be loaded completely, its last span is a guess.
   if (!loaded.problem().empty()
       && (span == nullptr || span->last == loaded.size()))
     return {"unknown"};
+  auto part = timeline.part_after(index, event);
+  if (part.activity == node_activity::offline)
+    return {.name = "offline", .since = part.begin};
   if (span == nullptr)
     return {};
-  auto part = timeline.part_after(index, event);
+  auto since = std::max(
+    span->begin, timeline.availability().since(index, loaded[event].time));
   current_activity result{.name = names.at(static_cast<size_t>(part.activity)),
-                          .reason = reason_text(file, *span, part),
-                          .since = span->begin};
+                          .reason = reason_text(file, loaded, *span, part),
+                          .since = since};
   if (part.activity == node_activity::waiting && part.node >= 0)
     result.waits_for = file.nodes()[static_cast<size_t>(part.node)].id;
   // The timeline knows only the messages that arrived. For one that did not,
@@ -318,6 +321,23 @@ std::string hint_at_open_waits(session& debugger, const current_activity& now) {
   if (now.name == "timer" || (now.name == "idle" && !has_ended_well()))
     return "a node may await a lost message; 'exact on' names its sender\n";
   return {};
+}
+
+/// Adds the number of a federated run's clients in each state.
+void add_client_counts(session& debugger, answer& to) {
+  const auto& timeline = debugger.file().timeline();
+  if (!timeline.rounds().server())
+    return;
+  auto counts
+    = timeline.clients().counts_at(std::array{debugger.place().time()}).front();
+  std::vector<std::string> parts;
+  for (size_t i = 0; i < counts.size(); ++i) {
+    parts.push_back(fmt::format("{} {}", counts[i], client_state_names[i]));
+    to.json["clients"][std::string{client_state_names[i]}] = counts[i];
+  }
+  to.text += fmt::format("clients: {}\n", fmt::join(parts, ", "));
+  if (const auto& problem = timeline.availability().problem(); !problem.empty())
+    to.text += fmt::format("note: {}\n", problem);
 }
 
 answer show_summary(session& debugger, const recorded_node& node) {
@@ -377,8 +397,11 @@ answer nodes_command(session& debugger, words&) {
                event ? json_object(time_text(event->time)) : nullptr,
                fmt::format("{}", fmt::join(node.neighbors, " "))});
   }
-  return {shown.text() + hint,
-          {{"position", debugger.place().position()}, {"nodes", nodes.json()}}};
+  answer result{
+    shown.text() + hint,
+    {{"position", debugger.place().position()}, {"nodes", nodes.json()}}};
+  add_client_counts(debugger, result);
+  return result;
 }
 
 answer show_command(session& debugger, words& in) {

@@ -29,6 +29,9 @@ enum class node_activity : uint8_t {
   /// Part of a wait: a timer is running, such as the timeout for a lost
   /// message.
   timer,
+  /// A federated client is offline according to its availability trace. No
+  /// `timeline_span` has this activity; it replaces a part of one.
+  offline,
 };
 
 /// A period with one activity. Nodes and events are indices, as in

@@ -4,6 +4,9 @@
 
 #include "runtime/recording/format/timeline/run_timeline.hpp"
 
+#include "messages/base/errors.hpp"
+#include "runtime/recording/format/fork_parent.hpp"
+
 #include <sqlite3.h>
 
 #include <algorithm>
@@ -13,17 +16,70 @@
 namespace caps {
 
 run_timeline::run_timeline(recording_file& file)
-  : file_(file), events_(file), rounds_(file, events_), path_(file, events_) {
+  : file_(file), events_(file), rounds_(file, events_), path_(file, events_),
+    availability_(file) {
+  if (auto origin = find_parent(file))
+    forked_after_ = origin->event;
   for (size_t i = 0; i < file.nodes().size(); ++i)
     spans_.emplace_back(i, events_, rounds_);
 }
 
 bool run_timeline::read(std::chrono::nanoseconds time) {
+  auto known = events_.size();
   auto more = events_.read(file_, time);
+  if (events_.size() > known)
+    clients_.reset();
   rounds_.follow();
   for (auto& spans_of_node : spans_)
     spans_of_node.follow();
   return more;
+}
+
+const participation& run_timeline::clients() const {
+  if (!clients_)
+    clients_.emplace(file_, events_, rounds_, spans_, availability_);
+  return *clients_;
+}
+
+uint32_t run_timeline::fork_point() const {
+  return events_.place_of(forked_after_);
+}
+
+const run_timeline* run_timeline::parent() const {
+  try {
+    if (!parent_) {
+      auto& file = parent_.emplace();
+      if (auto origin = find_parent(file_);
+          origin && !origin->recording.empty())
+        file = std::make_unique<recording_file>(origin->recording);
+      // An open reader would keep a live run from finalizing its recording.
+      if (file
+          && (!file->meta("ended") || file->first() != file_.first()
+              || file->nodes().size() != spans_.size()))
+        file.reset();
+    }
+    return *parent_ ? &(*parent_)->timeline() : nullptr;
+  } catch (const data_error&) {
+    parent_->reset();
+    return nullptr;
+  }
+}
+
+const run_timeline& run_timeline::as_of(uint32_t event) const {
+  // Bounded, because a corrupt recording may name itself as its parent.
+  constexpr int generations_max = 16;
+  const auto* result = this;
+  for (int i = 0; i < generations_max; ++i) {
+    auto shared = result->fork_point();
+    if (shared == indexed_event::no_event || event > shared)
+      break;
+    const auto* older = result->parent();
+    if (older == nullptr || older->events_.size() <= shared
+        || older->events_[shared].time != result->events_[shared].time)
+      break;
+    result = older;
+  }
+  return *result;
 }
 
 const timeline_span* run_timeline::span_after(size_t node,
@@ -49,11 +105,16 @@ run_timeline::parts_of(size_t node, const timeline_span& span) const {
 
 activity_part run_timeline::part_after(size_t node, uint32_t event) const {
   auto span = span_after(node, event);
+  auto time = event == indexed_event::no_event ? 0 : events_[event].time;
+  if (auto status = availability_.at(node, time);
+      !status.is_online
+      && (span == nullptr || span->activity != node_activity::down))
+    return {availability_.since(node, time), status.until,
+            node_activity::offline};
   if (span == nullptr)
     return {.activity = node_activity::idle};
   auto parts = parts_of(node, *span);
-  return *std::ranges::upper_bound(parts.begin(), parts.end() - 1,
-                                   events_[event].time, {},
+  return *std::ranges::upper_bound(parts.begin(), parts.end() - 1, time, {},
                                    &activity_part::end);
 }
 

@@ -86,11 +86,6 @@ void node_spans::add_event(uint32_t event) {
     last_crash_ = event;
   } else if (events_->is_computation(current)) {
     wait_until(events_->starter_of(current));
-    auto waits = events_->full_edge_waits(node_, last_, event);
-    compute_time_
-      += (waits.empty() ? current : (*events_)[waits.front().first]).time
-         - end_;
-    ++computations_;
     wait_for_edges(event, node_activity::computing);
     add(current.time, event, node_activity::computing);
     last_computation_ = event;

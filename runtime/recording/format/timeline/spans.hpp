@@ -49,11 +49,6 @@ public:
 
   bool is_down_at(int64_t time) const;
 
-  /// The mean duration of a computation in nanoseconds; 0 if there is none.
-  int64_t mean_compute_time() const noexcept {
-    return computations_ == 0 ? 0 : compute_time_ / computations_;
-  }
-
 private:
   void add_event(uint32_t event);
 
@@ -83,8 +78,6 @@ private:
   uint32_t last_ = 0;
   uint32_t last_computation_ = 0;
   uint32_t last_crash_ = 0;
-  int64_t computations_ = 0;
-  int64_t compute_time_ = 0;
   bool is_down_ = false;
   /// The node's step count, and the event that last raised it.
   int32_t step_ = 0;

@@ -69,7 +69,7 @@ def test_ring_with_latency_only(sandbox, table):
         assert_time(node, compute=STEPS * STEP_TIME, latency=EXCHANGES * (0.03 - STEP_TIME))
     assert result["links"] == []
     assert result["findings"] == [
-        "On average, a node trains for 0.28 s: 36 % compute, 64 % latency."
+        "On average, a node is in the run for 0.28 s: 36 % compute, 64 % latency."
     ]
 
 

@@ -4,7 +4,7 @@
 
 #include "messages/base/errors.hpp"
 #include "runtime/os/json_output.hpp"
-#include "runtime/recording/replay/fork_parent.hpp"
+#include "runtime/recording/format/fork_parent.hpp"
 #include "runtime/reporting/viewer/viewer_api.hpp"
 #include "tests/runtime/recording/debugger/synthetic_recording.hpp"
 

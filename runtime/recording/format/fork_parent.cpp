@@ -3,11 +3,11 @@
 // untrusted, so it is accepted only if the file there has the stored
 // fingerprint.
 
-#include "runtime/recording/replay/fork_parent.hpp"
+#include "runtime/recording/format/fork_parent.hpp"
 
 #include "messages/base/errors.hpp"
+#include "runtime/engine/planning/scenario_change.hpp"
 #include "runtime/recording/format/query.hpp"
-#include "runtime/recording/replay/recorded_plan.hpp"
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
@@ -72,7 +72,7 @@ std::optional<fork_parent> find_parent(recording_file& fork) {
     meta.at("after").get_to(result.event);
     meta.at("time").get_to(result.time);
     result.settings = meta.value("settings", std::vector<std::string>{});
-    for (auto& change : changes_of(fork))
+    for (auto& change : parse_changes(fork.meta("changes").value_or("[]")))
       if (change.after == result.event)
         result.settings = std::move(change.settings);
     std::error_code missing;
