@@ -74,7 +74,7 @@ caps_pytest_folder(recordings
   result_models saved_runs task_recordings waits)
 caps_pytest_folder(reports
   columns landscape_figures report report_figures study study_file study_rules
-  study_results study_slurm time_curves)
+  goodput participation study_columns study_results study_slurm time_curves)
 caps_pytest_folder(security
   approval client_independence noise non_interference policy privacy private_data
   private_runs sensitivity)

@@ -18,6 +18,7 @@ from . import page, tables
 from .curves import informative, outliers, overlay_charts, run_charts, step_loss_chart
 from .data import BACKWARD_LOSS, Record, RunData, display_names
 from .formats import Metric, duration, significant, size
+from .participation import participation_charts
 from .protocol_curves import protocol_charts
 from .table import Table
 
@@ -84,9 +85,8 @@ class RunReport:
         step_losses = step_loss_chart(run)
         self.step_loss_picture = step_losses.picture() if informative([step_losses]) else None
         self.node_table = tables.node_table(run)
-        self.curves = [
-            chart.picture() for chart in run_charts(run) + protocol_charts(run, analysis)
-        ]
+        charts = run_charts(run) + protocol_charts(run, analysis) + participation_charts(run)
+        self.curves = [chart.picture() for chart in charts]
         staleness = {updates: count for updates, count in analysis.staleness_counts if count > 0}
         if len(staleness) > 1:
             self.curves.append(bars.staleness_histogram(staleness))

@@ -20,7 +20,7 @@ from caps_runtime.figures.lines import Axis, Line, LineChart
 from caps_runtime.figures.panels import panels
 from caps_runtime.figures.style import PALETTE, to_pdf
 from caps_runtime.studies.cell_result import cell_results
-from caps_runtime.studies.definition import TARGET_FIELDS, Cell, Objective, Published
+from caps_runtime.studies.definition import TARGET_FIELDS, Cell, Objective, Published, Tuning
 from caps_runtime.studies.measures import measure_of
 from caps_runtime.studies.result_table import ResultTable
 from caps_runtime.studies.seed_curves import mean_of_runs
@@ -28,7 +28,14 @@ from caps_runtime.studies.trial import Outcome
 from report_pages import check_self_contained, elements, texts
 
 DIVERGED, FAILED = Outcome(4, diverged=True), Outcome(1)
-ACCURACY = {"metric": "mean_test_acc", "smallest": False, "objective": Objective()}
+ACCURACY = {
+    "metric": "mean_test_acc",
+    "smallest": False,
+    "objective": Objective(),
+    "tuning": Tuning([1]),
+    "titles": {},
+    "functions": {},
+}
 
 
 def reached(accuracy, seconds):
@@ -94,11 +101,11 @@ def test_the_console_stacks_settings_that_do_not_fit_side_by_side(table):
         "method  test accuracy  time to 70 %  traffic to 70 %  learning rate",
         "                  (%)           (s)             (MB)",
         "-- IID ------------------------------------------------------------",
-        "server   81.00 ± 1.41*  1.50 ± 0.71      30.0 ± 14.1            0.1",
+        "server     81.0 ± 1.4*  1.50 ± 0.71          30 ± 14            0.1",
         "A&B_1    78.00 ± 0.00   0.50 ± 0.00*      10.0 ± 0.0*         0.005",
         "-- skewed ---------------------------------------------------------",
-        "server   71.00 ± 4.24*   3.00 (1/2)       60.0 (1/2)            0.1",
-        "A&B_1    55.00 ± 7.07         never            never          0.005",
+        "server     71.0 ± 4.2*   3.00 (1/2)       60.0 (1/2)            0.1",
+        "A&B_1      55.0 ± 7.1         never            never          0.005",
     ]
 
 
@@ -180,7 +187,7 @@ def test_latex_compiles_with_any_name(tmp_path):
 def test_markdown_names_the_setting_of_each_column(table):
     header, _, server, other, _, caption = table.markdown().splitlines()
     assert header.startswith("| method | IID: test accuracy (%) | IID: time to 70 % (s) | ")
-    assert server.startswith("| server | **81.00 ± 1.41** | 1.50 ± 0.71 | ")
+    assert server.startswith("| server | **81.0 ± 1.4** | 1.50 ± 0.71 | ")
     assert other.startswith(r"| A&B\_1 | 78.00 ± 0.00 | **0.50 ± 0.00** | ")
     assert caption == (
         "Mean ± standard deviation over seeds 1, 2. Bold: best. "
@@ -220,7 +227,8 @@ def test_only_cells_whose_runs_all_completed_can_be_best():
     good = Outcome(value=0.9)
     outcomes = {
         "poor": [Outcome(value=0.5)] * 2,
-        "tied as shown": [Outcome(value=0.50001)] * 2,
+        "a little better": [Outcome(value=0.50001)] * 2,
+        "tied": [Outcome(value=0.50001)] * 2,
         "unstable": [good, DIVERGED],
         "broken": [good, FAILED],
         "unfinished": [good, None],
@@ -232,10 +240,10 @@ def test_only_cells_whose_runs_all_completed_can_be_best():
         {(name, ""): own for name, own in outcomes.items()}, chosen={("no candidate", ""): {}}
     )
     assert [text for (text,) in rows_of(table).values()] == [
-        *["50.00 ± 0.00*"] * 2,
+        *("50.00 ± 0.00", "50.00 ± 0.00*", "50.00 ± 0.00*"),
         *("90.00, 1 NC", "90.00, 1 failed", "90.00, 1 pending", "NC", "-", "NC"),
     ]
-    assert table.means()[""].notna().tolist() == [True] * 2 + [False] * 6
+    assert table.means()[""].notna().tolist() == [True] * 3 + [False] * 6
 
 
 @pytest.mark.parametrize(("smallest", "marks"), [(True, ["*", ""]), (None, ["", ""])])
@@ -256,7 +264,7 @@ def test_published_values_that_differ_are_marked():
     ours = [Outcome(value=0.80), Outcome(value=0.81)]
     table = table_of(dict.fromkeys(published, ours), published=published)
     shown = [entries[1] for entries in rows_of(table).values()]
-    assert shown == ["81.50", "90.00†", "84.00 ± 19.80", "NC†"]
+    assert shown == ["81.50", "90.00†", "84 ± 20", "NC†"]
 
 
 def test_columns_that_no_run_has_are_omitted():

@@ -7,7 +7,7 @@ from types import SimpleNamespace
 import pandas as pd
 import pytest
 
-from caps_runtime.studies.definition import Candidate, Cell, Objective, Published
+from caps_runtime.studies.definition import Candidate, Cell, Objective, Published, Tuning
 from caps_runtime.studies.stopping import MedianStopping, SuccessiveHalving
 from caps_runtime.studies.target_cost import cost_of_target
 from caps_runtime.studies.trial import Outcome, Trial
@@ -146,7 +146,7 @@ def search(outcomes):
         for outcome in own
     ]
     cell = Cell("c", "c", "", Path(), (), Published(), candidates)
-    return Search(SimpleNamespace(objective=LOSS), cell, trials)
+    return Search(SimpleNamespace(tuning=Tuning([1], objective=LOSS)), cell, trials)
 
 
 def ended(*losses):

@@ -55,9 +55,9 @@ def users(sandbox):
     return sandbox
 
 
-def results(sandbox, out="out"):
+def results(sandbox, out="out", index="client_id"):
     file = sandbox.path / out / "clients.csv"
-    return pd.read_csv(file, keep_default_na=False, na_values=[""], index_col="client")
+    return pd.read_csv(file, keep_default_na=False, na_values=[""], index_col=index)
 
 
 def summary(sandbox):
@@ -111,6 +111,7 @@ def test_the_global_model_is_evaluated_on_each_client(users, settings, flags):
             f"p{percent}": np.percentile(values, percent) for percent in [10, 25, 50, 75, 90]
         }
         expected = {"mean": values.mean(), "worst": worst(values), **percentiles}
+        expected["worst_tenth"] = worst(values)
         assert clients[name] == pytest.approx(expected)
 
 
@@ -152,7 +153,7 @@ def test_a_task_gives_each_node_its_test_set(users):
     """)
     users.train("task")
     for node, (_, rows) in enumerate(TRAIN.groupby("user")):
-        found = list(results(users).loc[node, ["test_loss", "test_acc"]])
+        found = list(results(users, index="client").loc[node, ["test_loss", "test_acc"]])
         assert found == pytest.approx(evaluate(users.weights(node=node), rows), rel=1e-5)
 
 
