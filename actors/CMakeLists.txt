@@ -11,6 +11,8 @@ caps_sources(actors GROUP core
   protocols/core/compressed_payload.cpp
   protocols/core/continuation.cpp
   protocols/core/field_types.cpp
+  protocols/core/fragment_codec.cpp
+  protocols/core/fragment_optimizer.cpp
   protocols/core/gradient_fields.cpp
   protocols/core/handler_scope.cpp
   protocols/core/handler_table.cpp

@@ -172,6 +172,7 @@ struct role_traits {
   std::vector<std::string> compressed_messages{};
   bool aggregates = false;
   int64_t steps_per_round = 0;
+  int64_t fragment_count = 0;
   double message_vectors = 0;
   bool uses_mixing = false;
   bool asynchronous = false;
@@ -318,6 +319,8 @@ struct role_node {
   int64_t nodes = 0;
   int64_t steps_total = 0;
   bool is_late_joiner = false;
+  /// The offset at which each fragment of the parameters ends.
+  std::vector<int64_t> fragment_ends{};
 };
 
 struct received_message {
@@ -570,6 +573,7 @@ struct continuation {
 
 struct wait_limits {
   std::optional<int64_t> quorum{};
+  int64_t grace_nanoseconds = 0;
   std::optional<int64_t> deadline_nanoseconds{};
 };
 
@@ -615,6 +619,8 @@ struct log_metric {
 struct outer_step {
   using result = place;
   std::string optimizer{};
+  /// Unset for all parameters.
+  std::optional<size_t> fragment{};
   place weights{};
   place direction{};
 };

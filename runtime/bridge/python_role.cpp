@@ -7,9 +7,10 @@
 #include "runtime/bridge/python_role.hpp"
 
 #include "actors/protocols/core/attributed.hpp"
-#include "models/optim/update.hpp"
 #include "runtime/bridge/python_algorithms.hpp"
 #include "runtime/bridge/role_operations.hpp"
+
+#include <ATen/ops/cat.h>
 
 #include <fmt/format.h>
 
@@ -25,6 +26,18 @@ namespace {
 constexpr std::array python_callbacks{"enter_view", "lose", "regain",
                                       "neighbor_finished"};
 
+/// Splits the parameters in the same way on all nodes, also on those that have
+/// no outer optimizer.
+std::vector<element_range>
+python_fragments(node_context& node, const role_class& code,
+                 const compressor_choice* compression) {
+  auto whole_tensors = code.traits().fragment_count > 1
+                       && ((compression != nullptr
+                            && compression->factory().needs_whole_tensors())
+                           || task_outer_optimizer(node) != nullptr);
+  return code.fragments_of(node.parameters().layout(), whole_tensors);
+}
+
 } // namespace
 
 // -- declarations -------------------------------------------------------------
@@ -32,6 +45,7 @@ constexpr std::array python_callbacks{"enter_view", "lose", "regain",
 python_role::python_role(node_context& node, const role_class& code,
                          const setup& own)
   : dynamic_role(node, code.code().name()), code_(code), setup_(own),
+    fragments_(python_fragments(node, code, own.compression)),
     calls_(code.handlers().size()) {
   code.code().start();
   attributed(protocol_name(), "its declaration", [this] {
@@ -74,12 +88,16 @@ void python_role::declare_state(const std::string& attribute) {
   for (const auto& declared : code_.optimizers()) {
     if (declared.attribute != attribute)
       continue;
-    auto& rule = optimizers_[declared.name];
-    rule = declared.key == "outer"
-             ? node().make_outer_optimizer(declared.choice)
-             : node().make_optimizer(declared.choice);
-    declared_state().add_optimizer(declared.name, *rule,
-                                   policy(node().role() == node_role::peer));
+    auto of_task
+      = declared.key == "outer" ? task_outer_optimizer(node()) : nullptr;
+    auto added = optimizers_.try_emplace(declared.name, node(), declared.choice,
+                                         std::move(of_task), fragments_);
+    const auto& rules = added.first->second.rules();
+    for (size_t i = 0; i < rules.size(); ++i)
+      declared_state().add_optimizer(
+        rules.size() == 1 ? declared.name
+                          : fmt::format("{}.{}", declared.name, i),
+        *rules[i], policy(node().role() == node_role::peer));
   }
 }
 
@@ -89,7 +107,8 @@ void python_role::declare_messages() {
     const auto& compressed = code_.traits().compressed_messages;
     if (std::ranges::contains(compressed, kind)
         && !setup_.compression->none()) {
-      auto& added = codecs_.emplace_back(node(), setup_.compression->factory());
+      auto& added = codecs_.emplace_back(node(), setup_.compression->factory(),
+                                         fragments_);
       state("compression." + kind, added, never_copied);
       options.codec = &added;
     }
@@ -184,15 +203,20 @@ named_values python_role::call_python(const std::string& method,
   if (edges_)
     edges_->initialize();
   method_call call{method, access, weights().device()};
+  std::vector<int64_t> fragment_ends;
+  for (auto [offset, numel] : fragments_)
+    fragment_ends.push_back(offset + numel);
   call.add_argument(
     protocol_wire::role_node{.common = bind_node(call, *this),
                              .attribute = setup_.state,
                              .progress = progress_of(*this),
                              .nodes = node().nodes(),
                              .steps_total = node().steps_total(),
-                             .is_late_joiner = is_late_joiner()});
+                             .is_late_joiner = is_late_joiner(),
+                             .fragment_ends = std::move(fragment_ends)});
   offer_state(call);
   offer_operations(call, *this);
+  offer_reply(call);
   offer_group(call, cause);
   if (handler.takes_event)
     call.add_argument(bind_event(call, cause));
@@ -203,6 +227,18 @@ named_values python_role::call_python(const std::string& method,
   code_.code().run(call, node(), {step(), calls++});
   is_in_call_ = false;
   return {};
+}
+
+void python_role::offer_reply(method_call& call) {
+  call.define<protocol_wire::reply>([&](const auto& request) {
+    // Without an explicit request, answer the one that this handler belongs to.
+    auto to = request.to ? request_id{request.to->sender, request.to->number}
+                         : current_request();
+    auto values = call.values(request.values);
+    if (peers().is_open(to))
+      complete_reply(to.from, values);
+    reply(to, std::move(values), request.kind);
+  });
 }
 
 /// Defines the operations on per-neighbor state, optimizers and aggregation.
@@ -237,13 +273,7 @@ void python_role::offer_state(method_call& call) {
         return result;
       };
   call.define<protocol_wire::outer_step>(
-    [this, vector_at](const auto& request) {
-      auto before = vector_at(request.weights, "weights");
-      flat_buffer next{before};
-      update(*optimizers_.at(request.optimizer), next,
-             vector_at(request.direction, "direction"));
-      return next.read();
-    });
+    [&](const auto& request) { return outer_step(call, request); });
   call.define<protocol_wire::aggregate>([this, vector_at](const auto& request) {
     std::vector<at::Tensor> vectors;
     for (const auto& source : request.vectors)
@@ -255,6 +285,26 @@ void python_role::offer_state(method_call& call) {
       vectors, std::vector<int64_t>(vectors.size(), 1), mean);
     return mean.read();
   });
+}
+
+at::Tensor python_role::outer_step(method_call& call,
+                                   const protocol_wire::outer_step& request) {
+  auto& rule = optimizers_.at(request.optimizer);
+  auto part = [this](const at::Tensor& whole, size_t fragment) {
+    auto [offset, numel] = fragments_.at(fragment);
+    return whole.narrow(0, offset, numel);
+  };
+  auto before = call.tensor(request.weights);
+  auto direction = call.tensor(request.direction);
+  auto like = request.fragment ? part(weights(), *request.fragment) : weights();
+  require_like(before, like, "the argument 'weights'");
+  require_like(direction, like, "the argument 'direction'");
+  if (request.fragment || fragments_.size() == 1)
+    return rule.stepped(request.fragment.value_or(0), before, direction);
+  std::vector<at::Tensor> parts;
+  for (size_t i = 0; i < fragments_.size(); ++i)
+    parts.push_back(rule.stepped(i, part(before, i), part(direction, i)));
+  return at::cat(parts);
 }
 
 // -- callbacks ----------------------------------------------------------------

@@ -1,8 +1,9 @@
 #pragma once
 
 #include "actors/protocols/core/dynamic_role.hpp"
+#include "actors/protocols/core/fragment_codec.hpp"
+#include "actors/protocols/core/fragment_optimizer.hpp"
 #include "actors/protocols/core/neighbor_states.hpp"
-#include "actors/protocols/core/update_codec.hpp"
 #include "models/rules/aggregation.hpp"
 #include "runtime/bridge/role_class.hpp"
 
@@ -79,6 +80,9 @@ protected:
     return true;
   }
 
+  /// Lets the group add its own fields to the reply to a request of `to`.
+  virtual void complete_reply(node_id /*to*/, named_values&) {}
+
   /// Whether the group has a pending operation that the node's message channel
   /// does not know of, so that the node is not idle.
   virtual bool awaits_group() const { return false; }
@@ -95,7 +99,10 @@ private:
   at::Tensor reported_state(const std::string& name) const;
   named_values call_python(const std::string& method, const event& cause,
                            method_call::access access);
+  void offer_reply(method_call& call);
   void offer_state(method_call& call);
+  at::Tensor outer_step(method_call& call,
+                        const protocol_wire::outer_step& request);
   void schedule_callback(const char* name, node_id peer = no_node);
   void run_callback(const char* name, const event& timer);
   void require_progress(int64_t step_before, bool has_updated);
@@ -106,12 +113,14 @@ private:
 
   const role_class& code_;
   setup setup_;
+  /// The ranges of the parameters that optimizers and compressors work on.
+  std::vector<element_range> fragments_;
   state_table state_;
   /// The per-neighbor state, if there is any.
   std::optional<neighbor_states> edges_;
   /// The role's optimizers, keyed by their names in the state.
-  std::map<std::string, std::unique_ptr<optimizer>> optimizers_;
-  std::list<update_codec> codecs_;
+  std::map<std::string, fragment_optimizer> optimizers_;
+  std::list<fragment_codec> codecs_;
   /// How often each handler has been called. The count is part of the seed of
   /// the handler's next call.
   std::vector<int64_t> calls_;

@@ -8,6 +8,8 @@
 #include "runtime/bridge/python_role.hpp"
 #include "runtime/bridge/role_operations.hpp"
 
+#include <fmt/format.h>
+
 #include <utility>
 
 namespace caps {
@@ -22,7 +24,8 @@ public:
     : python_role(node, code,
                   {.compression = &options.compression,
                    .aggregation = &options.aggregation}),
-      servers_(*this, code.group_options(options)) {}
+      servers_(*this, code.group_options(options)),
+      is_only_gathered_(options.only_gathers) {}
 
 private:
   bool prepare(const std::string&, const event& cause) override {
@@ -39,6 +42,7 @@ private:
       servers_.pull(continuation_of(call, request.then));
     });
     call.define<protocol_wire::push>([&](const auto& request) {
+      require_push_handler();
       auto vector = call.tensor(request.vector);
       require_like(vector, weights(), "the argument 'vector'");
       servers_.push(vector, cause.batches, continuation_of(call, request.then),
@@ -50,6 +54,19 @@ private:
       return servers_.round_length(request.steps);
     });
     offer_slices(call, cause);
+  }
+
+  /// Without pushes, the replies carry the buffers and the training metrics.
+  void complete_reply(node_id to, named_values& values) override {
+    if (is_only_gathered_ && to == node().servers().front().server
+        && !values.empty())
+      servers_.add_progress(values);
+  }
+
+  void require_push_handler() const {
+    if (is_only_gathered_)
+      throw error("the servers cannot receive a push; define the method "
+                  "'receive_push'");
   }
 
   void offer_slices(method_call& call, const event& cause) {
@@ -72,6 +89,7 @@ private:
       return result;
     });
     call.define<protocol_wire::push_to>([&](const auto& request) {
+      require_push_handler();
       servers_.push_to(request.slice_index, call.tensor(request.values),
                        cause.batches, continuation_of(call, request.then));
     });
@@ -80,6 +98,7 @@ private:
   }
 
   dynamic_server_group servers_;
+  bool is_only_gathered_;
   /// Whether the handler is the `merge` of a push, whose continuation follows.
   bool is_merging_ = false;
 };
@@ -95,12 +114,25 @@ public:
                    .compression = &options.compression,
                    .aggregation = &options.aggregation,
                    .is_passive = true}),
-      workers_(*this, code.group_options(options), "receive_push",
+      workers_(*this, code.group_options(options),
+               options.only_gathers ? "" : "receive_push",
                code.has_handler("workers_changed") ? "workers_changed" : "") {
     workers_.keep_own_buffers();
   }
 
 private:
+  bool prepare(const std::string&, const event& cause) override {
+    workers_.take_progress(cause);
+    for (const auto& reply : cause.received)
+      workers_.take_progress(reply);
+    if (cause.received.empty() && cause.missing.empty())
+      return true;
+    // A loop of gathers needs no exit condition.
+    if (cause.received.empty())
+      workers_.finish_if_done();
+    return cause.request || !workers_.has_ended();
+  }
+
   void offer_group(method_call& call, const event&) override {
     call.define<protocol_wire::list_workers>([&](const auto&) {
       std::vector<protocol_wire::worker> result;
@@ -149,6 +181,7 @@ public:
     options_.supports_compression = code_.is_compressible();
     options_.asynchronous = code_.traits().asynchronous;
     options_.workers_update = code_.traits().workers_update;
+    options_.only_gathers = !code_.has_handler("receive_push");
     options_.describe(visitor);
     if (options_.supports_compression && !code_.traits().compressible)
       visitor.mark_conflicting("compress_pulls",
@@ -197,6 +230,10 @@ public:
 
   void check(const node_setting& node) const override {
     caps::check(options_, node, code_.code().name());
+    if (code_.traits().fragment_count > 1 && options_.servers > 1)
+      throw input_error(
+        fmt::format("{}: fragments need a single server; set servers = 1",
+                    code_.code().name()));
     code_.check(node);
   }
 

@@ -5,7 +5,10 @@
 
 #include "runtime/bridge/role_class.hpp"
 
+#include "actors/protocols/core/fragment_optimizer.hpp"
 #include "models/optim/optimizer_size.hpp"
+
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <utility>
@@ -64,6 +67,21 @@ bool role_class::needs_whole_tensors() const {
                                 &declared_optimizer::choice);
 }
 
+std::vector<element_range>
+role_class::fragments_of(const parameter_layout& layout,
+                         bool whole_tensors) const {
+  auto count = traits().fragment_count;
+  if (auto tensors = std::ssize(layout.entries());
+      traits().needs_whole_tensors && count > 1 && count > tensors)
+    throw input_error(fmt::format(
+      "{}: cannot split {} parameter tensors into {} fragments; use fewer, or "
+      "set the class attribute needs_whole_tensors = False",
+      code_->name(), tensors, count));
+  return split_into_fragments(
+    layout, count, count > 1 && (whole_tensors || needs_whole_tensors()),
+    "fragment_count");
+}
+
 std::optional<double> role_class::outer_vectors() const {
   for (const auto& declared : optimizers_)
     if (declared.key == "outer")
@@ -96,6 +114,8 @@ void role_class::check(const node_setting& node) const {
   if (node.id == 0) // all nodes share the options
     for (const auto& declared : optimizers_)
       declared.choice.check();
+  if (node.id == 0 && node.layout != nullptr)
+    fragments_of(*node.layout, /*whole_tensors=*/false);
   code_->validate(node);
 }
 

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "actors/protocols/core/message_spec.hpp"
+#include "models/kernels/vector_loop.hpp"
 #include "models/optim/outer_optimizer.hpp"
 #include "runtime/bridge/protocol_class.hpp"
 
@@ -66,6 +67,12 @@ public:
 
   /// Whether the class or one of its optimizers works per tensor.
   bool needs_whole_tensors() const;
+
+  /// Splits the parameters into the declared number of fragments.
+  /// @param whole_tensors whether the task or the compressor needs them
+  /// @throws input_error if a fragment would be empty
+  std::vector<element_range> fragments_of(const parameter_layout& layout,
+                                          bool whole_tensors) const;
 
   /// Implements `protocol_factory::outer_optimizer_vectors`.
   std::optional<double> outer_vectors() const;

@@ -106,12 +106,6 @@ void offer_messages(method_call& call, dynamic_role& owner) {
       request.nodes, request.handler, call.values(request.values),
       continuation_of(call, request.then), with_limits(request.limits));
   });
-  call.define<protocol_wire::reply>([&](const auto& request) {
-    // Without an explicit request, answer the one that this handler belongs to.
-    auto to = request.to ? request_id{request.to->sender, request.to->number}
-                         : owner.bind({}).request;
-    owner.reply(to, call.values(request.values), request.kind);
-  });
   call.define<protocol_wire::post>([&](const auto& request) {
     auto receivers = request.nodes;
     std::erase_if(receivers,
@@ -167,6 +161,7 @@ continuation continuation_of(method_call& call,
 wait_options with_limits(const protocol_wire::wait_limits& limits,
                          wait_options defaults) {
   defaults.quorum = limits.quorum.value_or(defaults.quorum);
+  defaults.grace = std::chrono::nanoseconds{limits.grace_nanoseconds};
   if (limits.deadline_nanoseconds)
     defaults.deadline = std::chrono::nanoseconds{*limits.deadline_nanoseconds};
   return defaults;

@@ -286,10 +286,20 @@ void channel::drop_everywhere(node_id peer, const std::string& reason,
 }
 
 void channel::complete_if_done(pending_wait& wait) {
-  auto quorum = wait.options.quorum;
-  if (wait.awaits != pending_wait::type::timer
-      && (wait.members.empty() || (quorum > 0 && wait.answers >= quorum)))
-    complete(wait);
+  auto& options = wait.options;
+  auto has_quorum = options.quorum > 0 && wait.answers >= options.quorum;
+  if (wait.awaits == pending_wait::type::timer)
+    return;
+  if (wait.members.empty() || (has_quorum && options.grace.count() == 0))
+    return complete(wait);
+  if (!has_quorum)
+    return;
+  // The grace time brings the deadline forward. Later answers do not move it.
+  auto end = node_.now() + options.grace;
+  options.deadline
+    = std::min(options.deadline.value_or(duration::max()), end - wait.since);
+  wait.ends = std::min(wait.ends.value_or(end), end);
+  wake_at(*wait.ends);
 }
 
 void channel::complete(pending_wait& wait) {

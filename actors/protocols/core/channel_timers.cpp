@@ -146,6 +146,7 @@ void channel::time_out(pending_wait& wait) {
   if (is_deadline && wait.answers < wait.options.minimum
       && !wait.options.best_effort) {
     wait.options.quorum = wait.options.minimum;
+    wait.options.grace = {};
     wait.ends.reset();
     return;
   }

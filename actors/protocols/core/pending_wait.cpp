@@ -5,6 +5,7 @@
 
 #include "actors/protocols/core/pending_wait.hpp"
 
+#include "models/io/state_archive.hpp"
 #include "models/tensor/state_values.hpp"
 
 #include <fmt/format.h>
@@ -31,6 +32,9 @@ void pending_wait::visit_state(state_visitor& visitor, node_context& node) {
   visitor.bytes("kind", kind);
   visit_value(visitor, "round", round);
   visit_value(visitor, "quorum", options.quorum);
+  int64_t grace = options.grace.count();
+  visit_unless_zero(visitor, "grace", grace);
+  options.grace = std::chrono::nanoseconds{grace};
   visit_value(visitor, "required", options.required);
   visit_value(visitor, "persistent", options.persistent);
   visit_value(visitor, "best_effort", options.best_effort);

@@ -25,6 +25,8 @@ using wait_id = int64_t;
 struct wait_options {
   /// Ends after this many messages; 0 for all.
   int64_t quorum = 0;
+  /// Once the quorum is reached, waits up to this long for the other messages.
+  std::chrono::nanoseconds grace{0};
   /// Ends after this time with the messages that have arrived.
   std::optional<std::chrono::nanoseconds> deadline{};
   /// If fewer have arrived by the deadline, waits on for this many.

@@ -1,10 +1,9 @@
 // Applies `protocol.compressor` to gradients and other updates, which receivers
 // add up. Each receiver and field has its own compressor (a "stream"), which
 // carries its error into the next message. A parameter server gets only its
-// slice of the vector. `part_` is something else: a ring sets it to the
-// fragment of the parameters that all messages of this codec cover. The
-// optional `quantity_` separates different vectors that are sent under the same
-// field name.
+// slice of the vector. `part_` is something else: the fragment of the
+// parameters that all messages of this codec cover. The optional `quantity_`
+// separates different vectors that are sent under the same field name.
 //
 // A "missing" tensor is one without a gradient, such as an unused layer. It is
 // decoded as exact zeros. Fields that start with '@' belong to the runtime, and
@@ -49,10 +48,12 @@ scheduled_rates update_codec::rates_at(node_id to) const {
 }
 
 element_range update_codec::part_of_receiver(node_id to) const {
+  if (part_)
+    return *part_;
   auto slice = std::ranges::find(node_.servers(), to, &server_slice::server);
   if (slice != node_.servers().end())
     return slice->part;
-  return part_.value_or(element_range{0, node_.parameters().layout().numel()});
+  return {0, node_.parameters().layout().numel()};
 }
 
 std::vector<element_range>
@@ -161,7 +162,9 @@ named_values update_codec::compress(node_id to, named_values values,
     throw error(fmt::format(
       "no message field has the shape of the parameters{}, so there is "
       "nothing to compress; remove protocol.compressor",
-      node_.servers().size() > 1 ? " in the server's slice" : ""));
+      part_ && node_.parameters().layout().numel() > numel ? " in its fragment"
+      : node_.servers().size() > 1 ? " in the server's slice"
+                                   : ""));
   return values;
 }
 
@@ -210,7 +213,7 @@ compression_stats update_codec::statistics() const {
 }
 
 void update_codec::add_metrics(std::vector<metric_value>& metrics) const {
-  if (!streams_.empty())
+  if (has_sent())
     caps::add_metrics(statistics(), metrics);
 }
 

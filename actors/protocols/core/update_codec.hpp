@@ -58,7 +58,7 @@ public:
   void share_samples() noexcept { shares_samples_ = true; }
 
   /// Makes all messages, in both directions, cover this range of the
-  /// parameters. A ring sets it to a fragment. A server's slice needs no call.
+  /// parameters, such as a fragment. A server's slice needs no call.
   void restrict_to(element_range part) noexcept { part_ = part; }
 
   /// Names the vector that the following messages carry, if a protocol sends
@@ -82,6 +82,9 @@ public:
   void add_metrics(std::vector<metric_value>& metrics) const override;
 
   void visit_state(state_visitor& visitor) override;
+
+  /// Whether it has compressed a message.
+  bool has_sent() const noexcept { return !streams_.empty(); }
 
   /// Returns the combined compression statistics of all receivers and fields.
   compression_stats statistics() const;

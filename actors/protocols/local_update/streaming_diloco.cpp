@@ -19,12 +19,11 @@
 
 #include "actors/protocols/presets/built_in_factories.hpp"
 
+#include "actors/protocols/core/fragment_optimizer.hpp"
 #include "actors/protocols/groups/ring/ring_factory.hpp"
 #include "models/optim/optimizer_size.hpp"
 #include "models/optim/outer_optimizer.hpp"
 #include "models/rules/averaging.hpp"
-
-#include <ATen/ops/zeros_like.h>
 
 #include <fmt/format.h>
 
@@ -42,68 +41,6 @@ struct streaming_options {
   int64_t local_steps = 10;
   int64_t overlap = 1;
   double mix = 0.5;
-};
-
-/// Takes the outer step of one fragment at a time. A built-in optimizer gets
-/// one instance per fragment. An optimizer that the task defines covers the
-/// whole model, so each step tells it to skip the other fragments.
-class fragment_optimizer {
-public:
-  /// @param ring its `keeps_tensors_whole` is set if the optimizer needs that
-  fragment_optimizer(node_context& node, const outer_optimizer_choice& choice,
-                     ring_options& ring)
-    : layout_(node.parameters().layout_ptr()) {
-    if (auto own = node.make_outer_optimizer(no_default{})) {
-      rules_.push_back(std::move(own));
-      ring.keeps_tensors_whole = true;
-    }
-    fragments_ = ring.fragments_of(*layout_);
-    if (rules_.empty())
-      for (auto [offset, numel] : fragments_)
-        rules_.push_back(choice.make(
-          std::make_shared<parameter_layout>(part_of(*layout_, offset, numel)),
-          node.parameters().weights().read().options()));
-  }
-
-  /// Updates one fragment of the flat vector `parameters` in place.
-  void step(size_t fragment, const at::Tensor& parameters,
-            const at::Tensor& gradient) {
-    auto [offset, numel] = fragments_.at(fragment);
-    if (rules_.size() == fragments_.size()) {
-      auto part = parameters.narrow(0, offset, numel);
-      return rules_[fragment]->step(part, gradient, part);
-    }
-    // Mark the other fragments' gradients as missing. A zero gradient would
-    // still let momentum move them.
-    auto padded = at::zeros_like(parameters);
-    padded.narrow(0, offset, numel).copy_(gradient);
-    tensor_mask others;
-    for (const auto& entry : layout_->entries())
-      others.push_back(entry.offset < offset || entry.offset >= offset + numel);
-    rules_.front()->missing_gradients(std::move(others));
-    rules_.front()->step(parameters, padded, parameters);
-  }
-
-  void visit_state(state_visitor& visitor) {
-    for (size_t i = 0; i < rules_.size(); ++i) {
-      visitor.enter(std::to_string(i));
-      visit_state_except_lr(visitor, *rules_[i]);
-      visitor.leave();
-    }
-  }
-
-private:
-  /// Makes `make_outer_optimizer` return null unless the task defines one.
-  struct no_default {
-    std::unique_ptr<optimizer> make(std::shared_ptr<const parameter_layout>,
-                                    at::TensorOptions) const {
-      return nullptr;
-    }
-  };
-
-  std::shared_ptr<const parameter_layout> layout_;
-  std::vector<element_range> fragments_;
-  std::vector<std::unique_ptr<optimizer>> rules_;
 };
 
 /// The synchronization of a fragment, from its pseudo-gradient to its merge.
@@ -361,7 +298,11 @@ public:
 
   std::unique_ptr<protocol> make(node_context& node) const override {
     auto ring = on_ring();
-    fragment_optimizer outer{node, outer_, ring};
+    auto of_task = task_outer_optimizer(node);
+    if (of_task)
+      ring.keeps_tensors_whole = true;
+    fragment_optimizer outer{node, outer_, std::move(of_task),
+                             ring.fragments_of(node.parameters().layout())};
     ring.terms = update_kind::pseudo_gradient;
     return std::make_unique<streaming_peer>(node, options_, std::move(ring),
                                             std::move(outer));

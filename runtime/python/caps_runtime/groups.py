@@ -227,7 +227,8 @@ class Workers(_Group):
 
     At a server, ``node.weights`` is the server's slice of the parameters, [S], and ``node.step`` is
     their version. The runtime answers the workers' pulls by itself. For each push, it calls
-    `Protocol.receive_push`, and the protocol answers with `reply`.
+    `Protocol.receive_push`, and the protocol answers with `reply`. A server may instead request the
+    workers' values with ``node.gather``.
     """
 
     @property
@@ -334,6 +335,7 @@ class Clients(_Group):
         then: Handler,
         kept: Values = None,
         quorum: int | None = None,
+        grace: float = 0,
         deadline: float | None = None,
         send_model: bool = True,
     ) -> None:
@@ -355,7 +357,7 @@ class Clients(_Group):
         operation = wire.GatherClients(
             self._role.nodes(clients),
             self._role.handlers.remote_name_of(handler),
-            wait_limits(quorum, deadline),
+            wait_limits(quorum, deadline, grace),
             bool(send_model),
             self._role.values(values),
             self._role.then(then, kept),

@@ -102,8 +102,8 @@ class Optimizer:
     """Declares an additional optimizer of a `Protocol`, such as DiLoCo's outer optimizer.
 
     Put it into the protocol's state, as in ``state = {"outer": Optimizer(lr=0.7)}``. A handler then
-    calls ``node.state["outer"].step(weights, direction)``. A peer that joins the run copies the
-    optimizer's state from another node.
+    calls ``node.state["outer"].step(weights, direction)``, with ``fragment=i`` for one of
+    ``node.fragments``. A peer that joins the run copies the optimizer's state from another node.
 
     The default is SGD with the settings given here. A scenario can change it with the keys
     ``protocol.outer``, ``protocol.outer_lr`` and so on. If a protocol declares several optimizers,
@@ -253,7 +253,12 @@ class Protocol(_Protocol):
         compressible: Whether a scenario may set ``protocol.compressor``, which then compresses the
             operations of the group.
         compressed_messages: The kinds of your own messages that the compressor also applies to.
-            Their fields of shape [P] are compressed like gradients.
+            Their fields of shape [P] are compressed like gradients. If a message has the field
+            "fragment", an index of ``node.fragments``, the fields of that fragment's length are
+            compressed instead, with error feedback for each fragment.
+        fragment_count: The number of ``node.fragments``, ranges of the parameters of about equal
+            size. Declared optimizers and `compressed_messages` can work on one at a time. With the
+            group "servers", more than one needs a single server.
         aggregates: Whether a scenario may set ``protocol.aggregation`` for peers. That key is
             always available for synchronous servers.
         steps_per_round: The number of local steps between two operations of the group, and the
@@ -273,8 +278,8 @@ class Protocol(_Protocol):
         modes: For the group "neighbors": the communication modes in which the protocol is correct.
             The first is the default. "async" requires the method `answer_neighbor`.
         tolerates_drops: For the group "neighbors": see `PeerProtocol.tolerates_drops`.
-        needs_whole_tensors: For the group "servers": whether each parameter tensor must lie on a
-            single server.
+        needs_whole_tensors: Whether each parameter tensor must lie on a single parameter server,
+            and in a single fragment.
         elastic_membership: Whether the protocol stays correct when nodes leave and join. If so, a
             lost process rejoins the run by default.
         client_privacy: Allows ``privacy.level = "client"``. Each round must be one
@@ -308,6 +313,7 @@ class Protocol(_Protocol):
     messages: Mapping[str, Mapping[str, Field] | None] = MappingProxyType({})
     compressible: bool = False
     compressed_messages: Sequence[str] = ()
+    fragment_count: int = 1
     aggregates: bool = False
     steps_per_round: int = 1
     message_vectors: float = 1.0
@@ -331,7 +337,7 @@ class Protocol(_Protocol):
         """Called when a server starts.
 
         With the group "clients", this method is required. It must start an operation, unless the
-        protocol also defines `start_site`.
+        protocol also defines `start_site`. A parameter server without `receive_push` needs it too.
         """
 
     def start_site(self, node: RoleNode) -> None:
@@ -347,11 +353,14 @@ class Protocol(_Protocol):
         raise NotImplementedError
 
     def receive_push(self, node: RoleNode, event: Event) -> None:
-        """Called at a parameter server for each push. The group "servers" requires it.
+        """Called at a parameter server for each push.
 
         ``event["gradient"]``, [S], is this server's slice of the pushed vector. The fields "steps",
         "loss", "correct" and "samples" hold the worker's training metrics. Answer the push with
         ``node.workers.reply``.
+
+        Leave this method out if the servers only gather, starting in `start_server`. The workers'
+        replies then also carry the model's buffers and the training metrics.
         """
 
     def workers_changed(self, node: RoleNode) -> None:

@@ -5,8 +5,9 @@ Its methods forward each call to the runtime, where runtime/bridge/python_role e
 
 from __future__ import annotations
 
+import itertools
 import operator
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import TYPE_CHECKING, Any
 
 from ._executor.errors import ProtocolError
@@ -25,13 +26,25 @@ if TYPE_CHECKING:
 class OuterOptimizer:
     """A node's instance of a declared `Optimizer`."""
 
-    def __init__(self, link: NodeLink, name: str) -> None:
-        self._link, self._name = link, name
+    def __init__(self, link: NodeLink, name: str, fragments: int) -> None:
+        self._link, self._name, self._fragments = link, name, fragments
 
-    def step(self, weights: torch.Tensor, direction: torch.Tensor) -> torch.Tensor:
-        """Return `weights` after a step with `direction` as the gradient. All have shape [P]."""
+    def step(
+        self, weights: torch.Tensor, direction: torch.Tensor, *, fragment: int | None = None
+    ) -> torch.Tensor:
+        """Return `weights` after a step with `direction` as the gradient. All have shape [P].
+
+        With `fragment`, an index of `RoleNode.fragments`, all have the length of that fragment. The
+        step then leaves the optimizer's state for the other fragments unchanged.
+        """
+        if fragment is not None and fragment not in range(self._fragments):
+            raise ProtocolError(
+                f"there is no fragment {fragment}; the indices are 0 to {self._fragments - 1}, and "
+                "the class attribute 'fragment_count' sets their number"
+            )
+        index = None if fragment is None else int(fragment)
         places = self._link.put("weights", weights), self._link.put("direction", direction)
-        return self._link.fetch(wire.OuterStep(self._name, *places))
+        return self._link.fetch(wire.OuterStep(self._name, index, *places))
 
 
 class _RoleState(StateTable):
@@ -39,13 +52,15 @@ class _RoleState(StateTable):
 
     __slots__ = ("_optimizers",)
 
-    def __init__(self, link: NodeLink, names: Sequence[str], optimizers: Sequence[str]) -> None:
+    def __init__(
+        self, link: NodeLink, names: Sequence[str], optimizers: Mapping[str, OuterOptimizer]
+    ) -> None:
         super().__init__(link, "node.state", [*names, *optimizers])
         self._optimizers = optimizers
 
     def __getitem__(self, name: str) -> Any:
         if name in self._optimizers:
-            return OuterOptimizer(self._link, name)
+            return self._optimizers[name]
         return super().__getitem__(name)
 
     def __setitem__(self, name: str, value: Value) -> None:
@@ -89,6 +104,7 @@ class RoleNode(Node):
     # round, learning rate, time and status), because the operation may change it.
     _role: RoleLink
     _attribute: str
+    _fragment_ends: list[int]
 
     step: int = _progress("step", "The steps counted so far.")
     round: int = _progress("round", "In a federated run, the rounds before the current one.")
@@ -103,14 +119,15 @@ class RoleNode(Node):
             nodes=node.nodes,
             steps_total=node.steps_total,
             is_late_joiner=node.is_late_joiner,
+            _fragment_ends=node.fragment_ends,
             _role=RoleLink(link, handlers, node),
             _attribute=node.attribute,
         )
-        own = [
-            declared.name
+        own = {
+            declared.name: OuterOptimizer(link, declared.name, len(node.fragment_ends))
             for declared in handlers.optimizers
             if declared.attribute == node.attribute
-        ]
+        }
         vars(self).update(state=_RoleState(link, node.common.state, own))
 
     # -- the node ----------------------------------------------------------------------------------
@@ -123,6 +140,14 @@ class RoleNode(Node):
                 "node.now would reveal the secret sample of client-level privacy; use node.round"
             )
         return seconds
+
+    @property
+    def fragments(self) -> list[slice]:
+        """The ranges into which `Protocol.fragment_count` splits the parameters, in order.
+
+        They are the same on all nodes. ``node.weights[node.fragments[0]]`` is the first fragment.
+        """
+        return [slice(*ends) for ends in itertools.pairwise([0, *self._fragment_ends])]
 
     @property
     def last_gradient(self) -> torch.Tensor:
@@ -395,18 +420,21 @@ class RoleNode(Node):
         then: Handler,
         kept: Values = None,
         quorum: int | None = None,
+        grace: float = 0,
         deadline: float | None = None,
     ) -> int:
         """Send a `request` to each node of `group`, and call `then` once with all replies.
 
         By default, the wait ends when every node has replied or is lost. It ends earlier after
-        `quorum` replies or `deadline` seconds. `then` finds the replies in ``event.received``, and
-        the other nodes in ``event.missing``. Returns an id for `cancel`.
+        `quorum` replies or `deadline` seconds. With `grace`, it goes on for up to that many seconds
+        after the quorum, so that slower nodes can join. `then` finds the replies in
+        ``event.received``, and the other nodes in ``event.missing``. A node that has finished
+        training is missing too. Returns an id for `cancel`.
         """
         operation = wire.Gather(
             self._role.nodes(group),
             self._role.handlers.remote_name_of(handler),
-            wait_limits(quorum, deadline),
+            wait_limits(quorum, deadline, grace),
             self._role.values(values),
             self._role.then(then, kept),
         )
@@ -468,12 +496,13 @@ class RoleNode(Node):
         kind: str = "post",
         round: int | None = None,
         quorum: int | None = None,
+        grace: float = 0,
         deadline: float | None = None,
         best_effort: bool = False,
     ) -> int:
         """Wait until each node of `group` has sent its `post` of this `kind` and `round`.
 
-        `quorum`, `deadline`, the event of `then` and the result are as in `gather`. With
+        `quorum`, `grace`, `deadline`, the event of `then` and the result are as in `gather`. With
         `best_effort`, the wait ends after ``communication.timeout``, and late posts are delivered
         too.
         """
@@ -482,7 +511,7 @@ class RoleNode(Node):
             self._role.handlers.kind(kind),
             self._round(round),
             bool(best_effort),
-            wait_limits(quorum, deadline),
+            wait_limits(quorum, deadline, grace),
             self._role.then(then, kept),
         )
         return self._role.operate(operation).value
@@ -497,6 +526,7 @@ class RoleNode(Node):
         kind: str = "post",
         round: int | None = None,
         quorum: int | None = None,
+        grace: float = 0,
         deadline: float | None = None,
         best_effort: bool = False,
     ) -> int:
@@ -508,6 +538,7 @@ class RoleNode(Node):
             then=then,
             kept=kept,
             quorum=quorum,
+            grace=grace,
             deadline=deadline,
             kind=kind,
             round=round,

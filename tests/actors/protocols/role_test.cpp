@@ -253,6 +253,35 @@ TEST_CASE("a gather ends at its quorum or deadline", "[role]") {
   CHECK(missing == std::vector<node_id>{2});
 }
 
+TEST_CASE("a gather ends a grace time after its quorum", "[role]") {
+  // The nodes 1 to 4 answer after 100, 200, 300 and 400 ms.
+  auto [options, answers] = GENERATE(table<wait_options, size_t>({
+    {{.quorum = 1, .grace = 150ms}, 2}, // the second answer does not extend it
+    {{.quorum = 2, .grace = 150ms}, 3},
+    {{.quorum = 1, .grace = 900ms}, 4},
+    {{.quorum = 1, .grace = 900ms, .deadline = 250ms}, 2},
+    {{.quorum = 1, .grace = 50ms, .deadline = 900ms}, 1},
+    {{.quorum = 1, .grace = 150ms, .minimum = 3}, 3},
+  }));
+  std::vector<size_t> received;
+  fake_network network{
+    5, scripted([&](dynamic_role& self) {
+      self.on("begin", [&] {
+        if (self.node().id() == 0)
+          self.gather({1, 2, 3, 4}, "work", {}, "done", options);
+      });
+      self.on_message("work", [&] { self.gradient("answer"); });
+      self.on("answer", [&](const event& done) { self.reply(done.request); });
+      self.on("done", [&](const event& round) {
+        received.push_back(round.received.size());
+      });
+    })};
+  for (node_id id = 1; id <= 4; ++id)
+    network[id].gradient_time = id * 100ms;
+  network.run();
+  CHECK(received == std::vector{answers});
+}
+
 TEST_CASE("a best-effort wait times out, and the next one gets the late post",
           "[role]") {
   std::vector<std::vector<int64_t>> rounds;

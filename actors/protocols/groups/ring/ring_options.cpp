@@ -5,10 +5,10 @@
 
 #include "actors/protocols/groups/ring/ring_options.hpp"
 
+#include "actors/protocols/core/fragment_optimizer.hpp"
 #include "models/compression/error_feedback.hpp"
 #include "models/compression/powersgd.hpp"
 #include "models/compression/stream_size.hpp"
-#include "models/tensor/parameter_slices.hpp"
 
 #include <fmt/format.h>
 
@@ -106,14 +106,10 @@ std::string factors_quantity(int number, int64_t fragment) {
 
 std::vector<element_range>
 ring_options::fragments_of(const parameter_layout& layout) const {
-  auto ends = slice_boundaries(layout, fragments,
-                               keeps_tensors_whole
-                                 || compression.factory().needs_whole_tensors(),
-                               "fragments");
-  std::vector<element_range> result;
-  for (size_t i = 1; i < ends.size(); ++i)
-    result.push_back({ends[i - 1], ends[i] - ends[i - 1]});
-  return result;
+  return split_into_fragments(layout, fragments,
+                              keeps_tensors_whole
+                                || compression.factory().needs_whole_tensors(),
+                              "fragments");
 }
 
 bool ring_options::compresses_sums() const {

@@ -14,7 +14,8 @@ namespace caps {
 
 /// Options common to all parameter server protocols. Most are keys of the
 /// scenario's [protocol] table. `servers_min`, `supports_compression`,
-/// `asynchronous` and `workers_update` are set by the protocol itself.
+/// `asynchronous`, `workers_update` and `only_gathers` are set by the protocol
+/// itself.
 struct parameter_server_options {
   /// Number of servers that the parameters are split across.
   int64_t servers = 1;
@@ -35,6 +36,8 @@ struct parameter_server_options {
   /// Whether workers take local steps between pushes. They then apply the
   /// scenario's optimizer, instead of the servers.
   bool workers_update = false;
+  /// Whether workers never push, because the servers request their values.
+  bool only_gathers = false;
   /// Asynchronous protocols only: whether workers share one step budget, so
   /// that faster workers take more steps.
   bool shared_steps = false;

@@ -10,6 +10,7 @@
 #include "actors/protocols/core/buffer_fields.hpp"
 #include "actors/protocols/core/gradient_fields.hpp"
 #include "actors/protocols/core/state_table.hpp"
+#include "models/io/state_archive.hpp"
 #include "models/kernels/linear_sum.hpp"
 
 #include <fmt/format.h>
@@ -44,6 +45,10 @@ server_group::server_group(role_base& owner,
   owner.declare_message("gradient", {.codec = codecs_.pushes()});
   owner.declare_message("parameters", {.codec = codecs_.pulls.get()});
   owner.on("servers.reply", [this](const event& e) { take_reply(e); });
+  owner.on("servers.told", [this] {
+    end_notice_ = end_notice::given;
+    owner_.finish_step();
+  });
   owner.on_message("recover", [this](const event& e) { send_slice(e); });
   owner.on_message("finished", [this](const event& e) { take_end(e.from); });
   owner.declared_state().add_visited(
@@ -56,6 +61,14 @@ size_t server_group::index_of(node_id server) const {
   if (i == slices_.end())
     throw error(fmt::format("node {} is not a server", server));
   return static_cast<size_t>(i - slices_.begin());
+}
+
+std::vector<node_id> server_group::unfinished_servers() const {
+  std::vector<node_id> result;
+  for (const auto& each : slices_)
+    if (!each.is_final())
+      result.push_back(each.server);
+  return result;
 }
 
 // -- requests -----------------------------------------------------------------
@@ -109,14 +122,28 @@ void server_group::push_to(size_t index, const at::Tensor& values,
     set_missing(fields, missing);
   }
   // Buffers and counters are not split, and go to the first server.
-  const auto& buffers = owner_.node().parameters().buffers().read();
-  if (index == 0 && buffers.numel() > 0)
-    fields.set({buffers_field, buffers});
-  if (const auto& own = owner_.node().parameters();
-      index == 0 && own.layout().counter_numel() > 0)
-    fields.set({counters_field, own.counters()});
+  if (index == 0)
+    add_buffers(fields);
+  if (owner_.node().is_last_step())
+    end_notice_ = end_notice::given;
   links_[index].then = owner_.bind(std::move(then));
   send_push(index, std::move(fields));
+}
+
+void server_group::add_buffers(named_values& fields) const {
+  const auto& own = owner_.node().parameters();
+  if (const auto& buffers = own.buffers().read(); buffers.numel() > 0)
+    fields.set({buffers_field, buffers});
+  if (own.layout().counter_numel() > 0)
+    fields.set({counters_field, own.counters()});
+}
+
+void server_group::add_progress(named_values& reply) {
+  add_buffers(reply);
+  auto batches = std::exchange(unreported_, {});
+  reply.set({"@loss", batches.reported_loss()});
+  reply.set({"@correct", static_cast<double>(batches.correct)});
+  reply.set({"@samples", static_cast<double>(batches.samples)});
 }
 
 void server_group::send_push(size_t index, named_values values) {
@@ -259,6 +286,27 @@ void server_group::end_round() {
 void server_group::observe(const gradient_ready& batch) {
   missing_ = owner_.node().optimizer_settings().missing_gradients();
   count_ = batch.count;
+  if (options_.only_gathers)
+    unreported_.add(batch);
+}
+
+/// On lossy links, only a request is sure to tell the servers of the end. The
+/// worker can repeat it only until it has counted its last step.
+bool server_group::delays_last_step() {
+  if (end_notice_ == end_notice::none
+      && owner_.node().communication().loses_messages)
+    if (auto servers = unfinished_servers(); !servers.empty()) {
+      end_notice_ = end_notice::pending;
+      owner_.hold_computation(true);
+      owner_.gather(servers, "finished", {}, "servers.told");
+    }
+  return end_notice_ == end_notice::pending;
+}
+
+void server_group::end_event() {
+  if (owner_.is_finished() && end_notice_ != end_notice::given
+      && !unfinished_servers().empty())
+    owner_.announce_end();
 }
 
 at::Tensor server_group::unsent_parameters() const {
@@ -320,12 +368,19 @@ bool server_group::resume_training() {
 void server_group::send_slice(const event& request) {
   const auto& known = slices_[index_of(request.from)];
   named_values fields;
-  if (known.parameters.defined())
-    fields.set({"parameters", known.parameters});
-  else if (owner_.is_late_joiner() && owner_.step() > 0)
+  auto version = known.version;
+  if (!known.parameters.defined() && owner_.is_late_joiner()
+      && owner_.step() > 0) {
     fields.set({"lost", 1.0}); // it has trained, but was restarted since
+  } else if (options_.only_gathers && !known.is_final()) {
+    // The last pull may be from the start, so the worker's own model is nearer.
+    fields.set({"parameters", slice_of(owner_.weights(), known.part)});
+    version = static_cast<uint64_t>(owner_.step());
+  } else if (known.parameters.defined()) {
+    fields.set({"parameters", known.parameters});
+  }
   owner_.reply(request.request, std::move(fields), "recovered",
-               {.version = known.version});
+               {.version = version});
 }
 
 bool server_group::lose(node_id peer, const std::string& reason,
@@ -380,6 +435,11 @@ void server_group::visit_state(state_visitor& visitor) {
   if (options_.weights_by_count())
     visit_value(visitor, "count", count_);
   visit_value(visitor, "skip_to", skip_to_);
+  int64_t notice = std::to_underlying(end_notice_);
+  visit_unless_zero(visitor, "end_notice", notice);
+  end_notice_ = static_cast<end_notice>(notice);
+  if (options_.only_gathers)
+    visit_nested(visitor, "unreported", unreported_);
   visit_value(visitor, "waiting_since", waiting_since_);
   visit_value(visitor, "waited", waited_);
   codecs_.visit_state(visitor);

@@ -34,7 +34,8 @@ CAPS_MESSAGE(pulled_slice, slice, parameters)
 ///
 /// A request to a server outside the membership view waits until that server
 /// returns. A server that stops responding fails the run. Training ends when
-/// the servers have finished.
+/// the servers have finished. A worker that ends without a push in its last
+/// step tells the servers, which would otherwise take it for lost.
 ///
 /// The group reserves the message names "pull", "gradient", "parameters",
 /// "resend", "recover" and "finished".
@@ -121,9 +122,19 @@ public:
   /// finished, and skips the steps that the node has missed while it was away.
   bool finish_step();
 
+  // -- servers that only gather -----------------------------------------------
+
+  /// Adds to a reply to the first server what a push would carry: the model's
+  /// buffers, and the training metrics since the last call. The server passes
+  /// them to `worker_group::take_progress`.
+  /// @pre `parameter_server_options::only_gathers`
+  void add_progress(named_values& reply);
+
   // -- implementation of role_part --------------------------------------------
 
   void observe(const gradient_ready& batch) override;
+  bool delays_last_step() override;
+  void end_event() override;
   bool lose(node_id peer, const std::string& reason, error_code code) override;
   void neighbor_finished(node_id peer) override;
   void add_metrics(std::vector<metric_value>& metrics) override;
@@ -157,7 +168,12 @@ private:
     named_values fields{};
   };
 
+  /// Whether the servers know that this worker ends with its current step.
+  enum class end_notice : uint8_t { none, pending, given };
+
   size_t index_of(node_id server) const;
+  std::vector<node_id> unfinished_servers() const;
+  void add_buffers(named_values& fields) const;
   void begin_round(round::type kind, continuation then, std::string merge);
   void request(size_t index, std::string kind, named_values values);
   void send_push(size_t index, named_values values);
@@ -183,6 +199,9 @@ private:
   double count_ = 0;
   /// The lowest step at which the servers let this worker continue.
   int64_t skip_to_ = 0;
+  end_notice end_notice_ = end_notice::none;
+  /// The batches since the last `add_progress`.
+  batch_totals unreported_;
   std::optional<role_base::duration> waiting_since_;
   role_base::duration waited_{0};
 };

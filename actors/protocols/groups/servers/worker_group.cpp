@@ -40,6 +40,10 @@ worker_group::worker_group(role_base& owner,
   initial_workers_ = std::ranges::count(workers_, false, &worker::is_lost);
   for (auto kind : {"pull", "gradient"})
     owner.on_message(kind, [this](const event& e) { take_request(e); });
+  owner.on_message("finished", [this](const event& e) {
+    owner_.reply(e.request);
+    neighbor_finished(e.from);
+  });
   owner.declare_message("parameters", {.codec = codecs_.pulls.get()});
   owner.on("workers.recovered", [this](const event& e) { recover(e); });
   owner.on("workers.changed", [this] {
@@ -88,7 +92,7 @@ int64_t worker_group::steps_per_worker() const {
 void worker_group::take_request(const event& request) {
   // A worker that was cut off during the recovery may hold newer parameters
   // than those that answered.
-  auto is_ahead = owner_.is_late_joiner()
+  auto is_ahead = owner_.is_late_joiner() && !options_.only_gathers
                   && request.version > static_cast<uint64_t>(owner_.step());
   if ((must_recover_again_ || is_ahead) && phase_ == phase::training)
     begin_recovery();
@@ -135,6 +139,22 @@ void worker_group::serve(event request) {
   // Check the push, and record the buffers and metrics that came with it.
   const auto& fields = request.values;
   require_like(fields["gradient"], owner_.weights(), "the pushed vector");
+  note_buffers(from, fields);
+  if (codecs_.pulls)
+    codecs_.pulls->observe_batches(from.id, fields);
+  fields.count("steps"); // throws if it is negative
+  node.count_gradient(fields.scalar("loss"), fields.count("correct"),
+                      fields.count("samples"));
+  take_gradient_fields(from, request.values);
+  // The role's handler decides when to update and when to reply.
+  ++from.replies_owed;
+  auto handler = continuation_of(on_push_);
+  handler.request = request.request;
+  owner_.resume(std::move(handler), std::move(request));
+}
+
+void worker_group::note_buffers(worker& from, const named_values& fields) {
+  auto& node = owner_.node();
   if (auto buffers = fields.find(buffers_field)) {
     require_like(*buffers, node.parameters().buffers().read(),
                  "the pushed buffers");
@@ -147,17 +167,16 @@ void worker_group::serve(event request) {
                  "the pushed counters");
     from.counters = *counters;
   }
-  if (codecs_.pulls)
-    codecs_.pulls->observe_batches(from.id, fields);
-  fields.count("steps"); // throws if it is negative
-  node.count_gradient(fields.scalar("loss"), fields.count("correct"),
-                      fields.count("samples"));
-  take_gradient_fields(from, request.values);
-  // The role's handler decides when to update and when to reply.
-  ++from.replies_owed;
-  auto handler = continuation_of(on_push_);
-  handler.request = request.request;
-  owner_.resume(std::move(handler), std::move(request));
+}
+
+void worker_group::take_progress(const message& reply) {
+  const auto& fields = reply.values;
+  if (!fields.contains("@samples"))
+    return;
+  note_buffers(member(reply.from), fields);
+  if (auto samples = fields.count("@samples"); samples > 0)
+    owner_.node().count_gradient(fields.scalar("@loss"),
+                                 fields.count("@correct"), samples);
 }
 
 /// Decompresses a push. Returns false if it is a delta to earlier pushes that
@@ -369,7 +388,6 @@ bool worker_group::finish_update(int64_t steps) {
   return phase_ == phase::training;
 }
 
-/// Ends training after the last update, or when no worker will push again.
 void worker_group::finish_if_done() {
   // If all workers are lost, they may still rejoin.
   if (phase_ == phase::training
@@ -402,6 +420,8 @@ void worker_group::start() {
     watch(each);
   if (owner_.is_late_joiner() && owner_.node().view().value_or(0) > 0)
     begin_recovery();
+  else if (replaces_start())
+    owner_.start();
 }
 
 /// After a restart, the workers still have this server's last replies. So it
@@ -445,14 +465,17 @@ void worker_group::recover(const event& replies) {
                     : ""));
   serve_deferred();
   finish_if_done();
+  if (replaces_start() && phase_ == phase::training && !must_recover_again_)
+    owner_.start();
 }
 
 /// Serves the requests that arrived during recovery. The request of a worker
 /// outside the membership view waits for that worker's return.
 void worker_group::serve_deferred() {
   if (must_recover_again_ && phase_ == phase::training) {
-    if (std::ranges::any_of(deferred_, [this](const auto& entry) {
-          return owner_.peers().is_available(entry.first);
+    if (std::ranges::any_of(workers_, [this](const worker& each) {
+          return (options_.only_gathers || deferred_.contains(each.id))
+                 && owner_.peers().is_available(each.id);
         }))
       begin_recovery();
     return;
@@ -479,8 +502,10 @@ void worker_group::enter_view(const edge_changes& changes) {
       each.was_away = true;
       exclude(each, "it is not a member or is unreachable");
     } else if (!changes.in[static_cast<size_t>(i - present.begin())]) {
-      // A worker that awaits a reply sends no new request.
-      if (each.is_lost && (each.request || deferred_.contains(each.id)))
+      // A worker that awaits a reply, or never pushes, sends no new request.
+      if (each.is_lost
+          && (each.request || deferred_.contains(each.id)
+              || options_.only_gathers))
         regain(each.id);
       else
         watch(each);

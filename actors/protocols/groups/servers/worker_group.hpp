@@ -151,9 +151,25 @@ public:
   bool update(optimizer& rule, const at::Tensor& gradient, int64_t steps = 1,
               double rate_factor = 1);
 
+  // -- servers that gather ----------------------------------------------------
+
+  /// Takes the buffers and training metrics that `server_group::add_progress`
+  /// has added to a worker's reply, if any.
+  void take_progress(const message& reply);
+
+  /// Ends training after the last update, or if all workers have finished or
+  /// are lost. A server whose `gather` has got no reply calls it.
+  void finish_if_done();
+
+  /// Whether the last update is done. On lossy links, the node then stays up to
+  /// tell its workers.
+  bool has_ended() const noexcept { return phase_ > phase::training; }
+
   // -- implementation of role_part --------------------------------------------
 
   void start() override;
+  /// After a restart, a server must not gather before it has recovered.
+  bool replaces_start() const override { return options_.only_gathers; }
   void enter_view(const edge_changes& changes) override;
   bool lose(node_id peer, const std::string& reason, error_code code) override;
   bool regain(node_id peer) override;
@@ -190,6 +206,7 @@ private:
   void serve(event request);
   void send_parameters(worker& to, named_values fields = {});
   void serve_deferred();
+  void note_buffers(worker& from, const named_values& fields);
   void take_buffers();
   bool decode(worker& from, message& push);
   void take_gradient_fields(worker& from, named_values& fields);
@@ -201,7 +218,6 @@ private:
   void report_change();
   void begin_recovery();
   void recover(const event& replies);
-  void finish_if_done();
   void visit_state(state_visitor& visitor);
 
   role_base& owner_;

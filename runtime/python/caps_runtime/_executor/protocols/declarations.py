@@ -49,7 +49,7 @@ _REQUIRED_METHODS = {
     "compressor": ("compress", "decompress"),
     "neighbors": ("start",),
     "ring": ("start",),
-    "servers": ("start", "receive_push"),
+    "servers": ("start",),
     "clients": ("start_server",),
 }
 #: The members of a `Protocol` that have an effect only in some groups, with those groups.
@@ -64,7 +64,6 @@ _GROUPS_OF = {
     "sites": ("clients",),
     "modes": ("neighbors",),
     "tolerates_drops": ("neighbors",),
-    "needs_whole_tensors": ("servers",),
 }
 _INITIAL_VALUES = ("zeros", "weights", "buffers", "empty")
 _INITIAL_NUMBERS: dict[type, Any] = {
@@ -100,7 +99,18 @@ def load_protocol(entry_point: str) -> tuple[type, list[bytes]]:
     if cls._kind == "compressor" and "error_feedback" in own_attributes(cls):
         raise TaskError(f"{name}.error_feedback has no effect; it is a key of [protocol]")
     if cls._kind == "protocol":
-        for member in own_attributes(cls):
+        members = own_attributes(cls).keys()
+        if cls.group == "servers" and not members & {"receive_push", "start_server"}:
+            raise TaskError(
+                f"{name} must define the method 'receive_push', or 'start_server' if its servers "
+                "gather"
+            )
+        if "needs_whole_tensors" in members and cls.group != "servers" and cls.fragment_count == 1:
+            raise TaskError(
+                f'{name}.needs_whole_tensors has no effect with group = "{cls.group}" and one '
+                "fragment"
+            )
+        for member in members:
             if cls.group not in _GROUPS_OF.get(member, (cls.group,)):
                 raise TaskError(f'{name}.{member} has no effect with group = "{cls.group}"')
             if cls.group == "servers" and member in ("pull", "gradient", "recover", "finished"):

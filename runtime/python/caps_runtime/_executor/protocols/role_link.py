@@ -58,10 +58,13 @@ class RoleLink:
         return [self.node(node) for node in nodes]
 
 
-def wait_limits(quorum: int | None, deadline: float | None) -> wire.WaitLimits:
+def wait_limits(quorum: int | None, deadline: float | None, grace: float = 0) -> wire.WaitLimits:
     if quorum is not None and operator.index(quorum) < 1:
         raise ProtocolError(f"the quorum must be at least 1, not {quorum}")
-    return wire.WaitLimits(quorum, None if deadline is None else nanoseconds(deadline))
+    if grace and quorum is None:
+        raise ProtocolError("a grace time begins when the quorum is reached; also pass quorum")
+    end = None if deadline is None else nanoseconds(deadline)
+    return wire.WaitLimits(quorum, nanoseconds(grace), end)
 
 
 def nanoseconds(seconds: float) -> int:

@@ -167,6 +167,7 @@ class RoleTraits:
     compressed_messages: list[str]
     aggregates: bool
     steps_per_round: int
+    fragment_count: int
     message_vectors: float
     uses_mixing: bool
     asynchronous: bool
@@ -315,6 +316,8 @@ class RoleNode:
     nodes: int
     steps_total: int
     is_late_joiner: bool
+    #: The offset at which each fragment of the parameters ends.
+    fragment_ends: list[int]
 
 
 @dataclass
@@ -598,6 +601,7 @@ class Continuation:
 @dataclass
 class WaitLimits:
     quorum: int | None
+    grace_nanoseconds: int
     deadline_nanoseconds: int | None
 
 
@@ -646,6 +650,8 @@ class LogMetric(Operation[Nothing]):
 @dataclass
 class OuterStep(Operation[Place]):
     optimizer: str
+    #: None for all parameters.
+    fragment: UInt64 | None
     weights: Place
     direction: Place
 
