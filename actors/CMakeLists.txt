@@ -186,6 +186,7 @@ caps_sources(actors GROUP node
   node/node_snapshotter.cpp
   node/node_status.cpp
   node/node_stepper.cpp
+  node/step_counter.cpp
   node/node_backpressure.cpp
   node/online_times.cpp
   node/outbox.cpp

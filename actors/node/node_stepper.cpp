@@ -4,6 +4,7 @@
 #include "actors/node/node_stepper.hpp"
 
 #include "actors/node/join_state.hpp"
+#include "actors/node/step_counter.hpp"
 #include "models/io/state_archive.hpp"
 #include "models/tensor/random_state.hpp"
 
@@ -88,6 +89,7 @@ bool node_stepper::finish_step() {
   reporter.models().count_step();
   if (is_repeated || training.idles()) // a client reports in `end_round`
     return parts_.status.is_training();
+  advance_step_counter(); // only here, because a client's steps have no limit
   if (environment.is_elastic)
     parts_.stalls.updated(now());
   reporter.send_round_if_due();

@@ -87,7 +87,7 @@ void declare_test_protocol(CLI::App& app, protocol_test_options& options) {
   add_force_option(app, options.force);
   app
     .add_option("--timeout", options.timeout_seconds,
-                "Wall-clock time limit per run, in seconds [20]")
+                "Seconds without a step after which a run fails [20]")
     ->check(CLI::Range(1, 3600));
   add_json_option(app, options);
 }

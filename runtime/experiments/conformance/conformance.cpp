@@ -17,6 +17,7 @@
 #include "runtime/recording/replay/recorded_plan.hpp"
 #include "runtime/recording/replay/replay_check.hpp"
 #include "runtime/reporting/outputs/output_directory.hpp"
+#include "runtime/reporting/outputs/stopwatch.hpp"
 #include "runtime/reporting/report/final_models.hpp"
 #include "runtime/reporting/report/run_summary.hpp"
 #include "runtime/run/fork_run.hpp"
@@ -143,13 +144,17 @@ public:
 
   void run() {
     // Reject invalid settings before the first run.
+    stopwatch planning;
     choose_round();
     read_plan();
+    // Each run loads the same code and data, perhaps in several processes.
+    setup_ = std::chrono::milliseconds{std::llround(4000 * planning.seconds())};
     check_options();
     // The run must end on every kind of link. Its length on ideal links scales
     // the times of the faults, so that they fall within the user's scenario.
-    if (auto ideal = check_finishes("ideal links", "ideal", {}, "");
-        ideal.succeeded() && has_own_scenario())
+    auto ideal = check_finishes("ideal links", "ideal", {}, "");
+    works_without_faults_ = ideal.succeeded();
+    if (ideal.succeeded() && has_own_scenario())
       time_scale_ = ideal.number("virtual_seconds") / standard_seconds;
     check_finishes("high-latency links", "late",
                    {"link.latency=\"35ms\"", "link.jitter=\"15ms\""},
@@ -228,11 +233,9 @@ private:
   }
 
   /// Writes a scenario with these overrides and runs it.
-  /// @param length multiplies the time limit
   conformance_run_outcome run(const std::string& name,
                               const setting_list& extra_settings,
-                              size_t threads = 1, size_t processes = 1,
-                              int64_t length = 1) const {
+                              size_t threads = 1, size_t processes = 1) const {
     auto loaded = scenario_with(extra_settings);
     normalize_scenario(loaded);
     auto& scenario = loaded.scenario;
@@ -255,9 +258,14 @@ private:
     if (processes > 1)
       command += fmt::format(" --processes {}", processes);
     auto end
-      = run_isolated([&] { return run_scenario(run, built_in_components()); },
-                     results_.path() / (name + ".stderr"), length * limit_);
+      = isolated([&] { return run_scenario(run, built_in_components()); },
+                 name + ".stderr");
     return {file, run.out, command, end};
+  }
+
+  isolated_exit_status isolated(const std::function<exit_code()>& work,
+                                const std::string& messages) const {
+    return run_isolated(work, results_.path() / messages, limit_, setup_);
   }
 
   void pass(const std::string& name, const std::string& finding) const {
@@ -284,13 +292,14 @@ private:
   }
 
   /// Whether the run ended with a diagnosed timeout or node loss rather than a
-  /// deadlock.
-  static bool aborted_cleanly(const conformance_run_outcome& outcome) {
-    return outcome.end.code == exit_code::lost && !outcome.is_deadlock();
+  /// deadlock. That counts only if a fault is the cause.
+  bool aborted_cleanly(const conformance_run_outcome& outcome) const {
+    return works_without_faults_ && outcome.end.code == exit_code::lost
+           && !outcome.is_deadlock();
   }
 
-  /// Checks that a run with these settings succeeds or, if `may_abort`, at
-  /// least aborts cleanly.
+  /// Checks that a run with these settings succeeds. With `may_abort`, a clean
+  /// abort is neither a pass nor a failure.
   conformance_run_outcome check_finishes(const std::string& check,
                                          const std::string& name,
                                          const setting_list& extra_settings,
@@ -298,7 +307,7 @@ private:
                                          bool may_abort = false) const {
     auto outcome = run(name, extra_settings);
     if (may_abort && aborted_cleanly(outcome))
-      pass(check, "aborts cleanly: " + outcome.end.text);
+      skip(check, "the run aborts cleanly: " + outcome.end.text);
     else if (may_abort && outcome.end.code == exit_code::bad_input)
       skip(check, outcome.end.text); // as with a compressor on one-way edges
     else if (succeeded(check, outcome, advice))
@@ -376,7 +385,7 @@ private:
   }
 
   /// Injects each fault in a run of its own. The remaining nodes must finish or
-  /// abort cleanly.
+  /// abort cleanly, and the check passes only if some run finishes.
   /// @param faults the TOML fields of each
   void check_survives(const std::string& check, const std::string& name,
                       const setting_list& faults,
@@ -404,6 +413,10 @@ private:
           outcome.command);
       finished += outcome.succeeded() ? 1 : 0;
     }
+    if (finished == 0)
+      return skip(check, fmt::format("all {} runs abort cleanly, so the "
+                                     "protocol does not survive this fault",
+                                     faults.size()));
     pass(check, fmt::format(
                   "the other nodes finish in {} runs and abort cleanly in {}",
                   finished, faults.size() - finished));
@@ -458,8 +471,7 @@ private:
     auto name = speed * length == 1
                   ? "convergence"
                   : fmt::format("convergence-{}-{}", speed, length);
-    final_position result{
-      run(name, settings, /*threads=*/1, /*processes=*/1, 3 * length)};
+    final_position result{run(name, settings)};
     if (!result.outcome.succeeded())
       return result;
     auto plan = make_plan(scenario_with(settings));
@@ -558,9 +570,10 @@ private:
     const std::string check = "message sizes";
     if (has_own_scenario())
       return skip(check, "needs a known model; run without --scenario");
-    setting_list settings{
-      "training.batch_size=0", "data.features=512",
-      fmt::format("training.epochs={}", 50 * steps_between_averages_)};
+    auto epochs = 50 * steps_between_averages_;
+    setting_list settings{"training.batch_size=0", "data.features=512",
+                          fmt::format("training.epochs={}", epochs),
+                          fmt::format("evaluation.every={}", epochs)};
     auto outcome = run("sizes", settings);
     if (!succeeded(check, outcome))
       return;
@@ -635,8 +648,8 @@ private:
     auto events = recording_file{path}.last();
     results_.claim({"resume-check.stderr"});
     for (auto at : {events / 4, events / 2, 3 * events / 4}) {
-      auto end = run_isolated([&] { return verify(path, at); },
-                              results_.path() / "resume-check.stderr", limit_);
+      auto end
+        = isolated([&] { return verify(path, at); }, "resume-check.stderr");
       if (end.code == exit_code::bad_input)
         return skip(check, end.text);
       if (end.code != exit_code::success)
@@ -696,15 +709,14 @@ private:
         "caps_runtime diff {1} {3}",
         parent.command, shell_quote(parent.folder.string()), at,
         shell_quote(branch.out.string()));
-      auto end = run_isolated([&] { return fork_run(branch, trusting); },
-                              results_.path() / "fork.stderr", limit_);
+      auto end
+        = isolated([&] { return fork_run(branch, trusting); }, "fork.stderr");
       auto has_ended = end.code == exit_code::success;
       if (has_ended && fingerprint(branch.out) == fingerprint(parent.folder))
         continue;
       // A replay finds the first node that behaves differently.
-      auto cause
-        = run_isolated([&] { return verify(branch.recording, std::nullopt); },
-                       results_.path() / "fork.stderr", limit_);
+      auto cause = isolated(
+        [&] { return verify(branch.recording, std::nullopt); }, "fork.stderr");
       if (cause.code != exit_code::success)
         return fail(check, cause.text, command);
       return fail(
@@ -722,8 +734,10 @@ private:
   const components& registry_;
   output_directory& results_;
   const std::function<void(conformance_check)>& on_result_;
-  /// Wall-clock time limit per run.
+  /// See `run_isolated`.
   std::chrono::seconds limit_{options_.timeout_seconds};
+  std::chrono::milliseconds setup_{0};
+  bool works_without_faults_ = false;
   size_t nodes_ = 0;
   bool counts_rounds_ = false;
   int64_t steps_ = 0;

@@ -4,6 +4,7 @@
 
 #include "runtime/experiments/conformance/isolated_run.hpp"
 
+#include "actors/node/step_counter.hpp"
 #include "messages/base/errors.hpp"
 #include "messages/base/files.hpp"
 #include "messages/base/line_wrap.hpp"
@@ -18,9 +19,11 @@
 #include <csignal>
 #include <cstdio>
 #include <cstring>
+#include <new>
 #include <thread>
 
 #include <fcntl.h>
+#include <sys/mman.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -29,6 +32,19 @@ namespace caps {
 namespace {
 
 constexpr auto poll_interval = std::chrono::milliseconds{5};
+
+/// Returns a counter in memory that this process shares with its children.
+std::atomic<uint64_t>& shared_step_counter() {
+  static auto* const counter = [] {
+    auto* memory
+      = mmap(nullptr, sizeof(std::atomic<uint64_t>), PROT_READ | PROT_WRITE,
+             MAP_SHARED | MAP_ANONYMOUS, /*fd=*/-1, /*offset=*/0);
+    if (memory == MAP_FAILED)
+      throw std::bad_alloc{};
+    return new (memory) std::atomic<uint64_t>{0};
+  }();
+  return *counter;
+}
 
 void redirect(int opened, int to) {
   if (opened < 0)
@@ -44,6 +60,7 @@ void redirect(int opened, int to) {
   die_with_parent();
   redirect(open("/dev/null", O_WRONLY), STDOUT_FILENO);
   redirect(create_file(messages), STDERR_FILENO);
+  count_steps_in(shared_step_counter());
   auto code = run_guarded_main(f);
   remove_openmp_registration();
   exit_immediately(code); // skips the destructors of the parent's globals
@@ -60,7 +77,10 @@ std::string last_error(const std::filesystem::path& file) {
 
 isolated_exit_status run_isolated(const std::function<exit_code()>& f,
                                   const std::filesystem::path& messages,
-                                  std::chrono::milliseconds limit) {
+                                  std::chrono::milliseconds limit,
+                                  std::chrono::milliseconds setup) {
+  const auto& steps = shared_step_counter();
+  auto steps_seen = steps.load();
   std::fflush(nullptr);
   auto child = fork();
   if (child < 0)
@@ -69,16 +89,20 @@ isolated_exit_status run_isolated(const std::function<exit_code()>& f,
   if (child == 0)
     isolated_child_main(f, messages);
   setpgid(child, child); // also set by the child, to avoid a race
-  auto deadline = std::chrono::steady_clock::now() + limit;
+  auto deadline = std::chrono::steady_clock::now() + limit + setup;
   int status = 0;
   while (waitpid(child, &status, WNOHANG) != child) {
-    if (std::chrono::steady_clock::now() > deadline) {
+    auto now = std::chrono::steady_clock::now();
+    if (auto counted = steps.load(); counted != steps_seen) {
+      steps_seen = counted;
+      deadline = now + limit + setup;
+    } else if (now > deadline) {
       kill(-child, SIGKILL);
       waitpid(child, &status, 0);
       return {exit_code::failure,
-              fmt::format("timed out after {:.0f} s; check that the nodes "
-                          "count their steps with finish_step(), or if the "
-                          "protocol is only slow, raise --timeout",
+              fmt::format("timed out after {:.0f} s without a step; check that "
+                          "the nodes count their steps with finish_step(), or "
+                          "if one step takes that long, raise --timeout",
                           std::chrono::duration<double>(limit).count())};
     }
     std::this_thread::sleep_for(poll_interval);

@@ -22,11 +22,14 @@ struct isolated_exit_status {
 /// Runs `f` in a forked process, to contain crashes, hangs and changes to
 /// globals. Standard output is discarded.
 /// @param messages the file that receives standard error
-/// @param limit wall-clock time after which the process is killed
+/// @param limit the process is killed if its nodes count no step for this
+///   wall-clock time, so a run may be slow or long as long as it advances
+/// @param setup is added to `limit`, for loading the run's code and data
 /// @pre the calling process is single-threaded
 /// @throws error if `fork` fails
 isolated_exit_status run_isolated(const std::function<exit_code()>& f,
                                   const std::filesystem::path& messages,
-                                  std::chrono::milliseconds limit);
+                                  std::chrono::milliseconds limit,
+                                  std::chrono::milliseconds setup);
 
 } // namespace caps

@@ -27,7 +27,7 @@ struct protocol_test_options : common_options {
   std::filesystem::path out;
   /// Overwrite earlier results.
   bool force = false;
-  /// Wall-clock time limit per run.
+  /// A run fails if no node counts a step for this wall-clock time.
   int64_t timeout_seconds = 20;
 };
 
