@@ -85,6 +85,7 @@ nav:
           - CaPS in a DDP script: runtime/docs/how_to/ddp.md
           - Robust aggregation: runtime/docs/how_to/robust.md
           - Split a model across nodes: runtime/docs/how_to/parts.md
+          - Merge fragments at a server: runtime/docs/how_to/fragments.md
       - Simulate:
           - Networks: runtime/docs/how_to/networks.md
           - Host costs: runtime/docs/how_to/host_costs.md

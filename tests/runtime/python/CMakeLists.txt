@@ -55,7 +55,7 @@ caps_pytest_folder(costs
   target_scale time_breakdown time_unit traffic)
 caps_pytest_folder(extensions
   author_errors capabilities compressors ddp edge_compression example_protocols flops launch
-  exact_numbers launch_idioms option_names replies
+  exact_numbers fragments launch_idioms option_names replies
   model_functions parts peer_algorithm pipeline_patterns plugin_crashes
   protocol_model protocols)
 caps_pytest_folder(faults
@@ -126,6 +126,9 @@ set(program ${CMAKE_COMMAND} -E env CAPS_PYTHON=${python} ${caps_forked_runtime}
 caps_python_test(conformance_diloco REQUIRES python.venv LABELS long COMMAND
   ${program} test-protocol ${examples}/diloco.py:DiLoCo --timeout 900 --force
   --out ${CMAKE_CURRENT_BINARY_DIR}/conformance/diloco)
+caps_python_test(conformance_decoupled_diloco REQUIRES python.venv LABELS long COMMAND
+  ${program} test-protocol ${examples}/decoupled_diloco.py:DecoupledDiLoCo --timeout 900 --force
+  --out ${CMAKE_CURRENT_BINARY_DIR}/conformance/decoupled_diloco)
 foreach(class DSGD FedProx)
   string(TOLOWER ${class} name)
   caps_python_test(conformance_${name} REQUIRES python.venv LABELS long COMMAND

@@ -87,6 +87,12 @@ def test_a_failed_check_names_the_mistake(sandbox, mistake, check, texts):
     assert [text for text in texts if text not in found] == [], found
 
 
+def test_no_check_passes_because_its_runs_abort(sandbox):
+    _, output = sandbox.execute("test-protocol", *planted("uncounted"), "--timeout=200", "--json")
+    passed = [x["name"] for x in json.loads(output)["checks"] if x["result"] == "passed"]
+    assert passed == ["options"]
+
+
 def test_a_failure_on_ideal_links_is_explained_once_in_80_columns(sandbox):
     del sandbox.environment["CAPS_NO_WRAP"]
     output = sandbox.command("test-protocol", *planted("no_handler"), "--out=out", code=1)

@@ -1,0 +1,84 @@
+"""Decoupled DiLoCo (Douillard et al. 2026): learners never wait, and a syncer merges fragments.
+
+runtime/docs/how_to/fragments.md explains it, and lists the differences from the paper.
+"""
+
+import torch
+from torch.nn.functional import normalize
+
+import caps_runtime as caps
+
+
+class DecoupledDiLoCo(caps.Protocol):
+    group = "servers"
+    workers_update = elastic_membership = True
+    needs_whole_tensors = False
+    compressed_messages = ("reply",)
+    field_sizes = {"delta": "proportional", "merged": "proportional"}
+    fragment_count = caps.option(8, "fragments, which are merged in turn", min=1, max=10**4)
+    quorum = caps.option(1, "learners that a merge waits for", min=1, max=10**6)
+    grace = caps.option(0.01, "seconds that it then waits for the others", min=0, max=10**6)
+    server_state = {"outer": caps.Optimizer(0.7, 0.9, nesterov=True), "steps": caps.State(0)}
+
+    @property
+    def state(self):
+        return {
+            "anchor": caps.State("weights"),  # the syncer's parameters, as last received
+            "work": caps.State(0, shape=(self.fragment_count, 2)),  # steps and samples since then
+            "request": caps.State("empty"),  # the unanswered request, and its fragment
+        }
+
+    def start(self, node):
+        node.servers.pull(then=self.begin)
+
+    def begin(self, node):
+        node.state["anchor"] = node.weights
+        node.train(1, then=self.end_step)
+
+    def end_step(self, node, event):
+        node.state["work"] += torch.tensor([1, event.samples])
+        if len(node.state["request"]):
+            *request, index = node.state["request"].tolist()
+            part, (steps, samples) = node.fragments[index], node.state["work"][index].tolist()
+            delta = node.state["anchor"][part] - node.weights[part]
+            values = {"fragment": index, "delta": delta, "steps": steps, "samples": samples}
+            node.reply(values, to=request)
+            node.state["request"] = torch.empty(0)
+        node.train(1, then=self.end_step)
+
+    @caps.on_message
+    def synchronize(self, node, event):  # runs while the learner computes
+        if "merged" in event:
+            index = (event["fragment"] - 1) % self.fragment_count
+            part = node.fragments[index]
+            node.weights[part] = node.state["anchor"][part] = event["merged"]
+            node.state["work"][index] = 0
+        node.state["request"] = torch.tensor([*event.request, event["fragment"]])
+
+    def start_server(self, node, **values):
+        values["fragment"] = node.step % self.fragment_count
+        limits = {"quorum": self.quorum, "grace": self.grace}
+        node.gather(range(node.nodes - 1), self.synchronize, values, then=self.merge, **limits)
+
+    def merge(self, node, event):
+        if not (replies := event.received):  # all learners are down
+            return node.after(1, then=self.start_server)
+        # Radial-directional averaging, weighted by the samples times the samples per step.
+        deltas = torch.stack([reply["delta"] for reply in replies])
+        shares = deltas.new_tensor([reply["samples"] ** 2 / reply["steps"] for reply in replies])
+        shares /= shares.sum()
+        mean = (shares @ deltas.norm(dim=1)) * normalize(shares @ normalize(deltas), dim=0)
+        index = node.step % self.fragment_count
+        part = node.fragments[index]
+        node.weights[part] = node.state["outer"].step(node.weights[part], mean, fragment=index)
+        node.state["steps"] += sum(reply["steps"] for reply in replies)
+        node.log_metric("merged_steps", node.state["steps"] / self.fragment_count)
+        if node.finish_step():
+            self.start_server(node, merged=node.weights[part])
+
+    def cost(self, setting):
+        messages = len(setting.out_neighbors)
+        return {"messages": messages, "vectors": messages / self.fragment_count}
+
+    def scenario_defaults(self, nodes):
+        return {"protocol.min_workers": 1}
