@@ -37,6 +37,9 @@ export interface RunProgress {
   /** Pairs of a slow node and the ratio of its mean compute time to the median
    * node's, the slowest first. */
   stragglers: [number, number][];
+  /** The same for each period with unchanged settings, from the event `first`
+   * on. A fork begins a new period. */
+  periods: { first: number; stragglers: [number, number][] }[];
   /** The names of the event kinds. A `TrafficEvent` has an index into them. */
   kinds: string[];
   metrics: string[];
@@ -82,6 +85,16 @@ export interface Recording {
   } | null;
 }
 
+/** A fork that the `forks` endpoint has found on disk. */
+export interface SavedFork {
+  file: string;
+  event: number;
+  time: number;
+  settings: string[];
+  /** Its index if it is open. */
+  recording: number | null;
+}
+
 /** One table of a scenario, with the value of each key. */
 export type Table = Record<string, string | number | boolean | number[]>;
 
@@ -113,6 +126,8 @@ export enum Activity {
   latency,
   /** For a timer, such as the timeout for a lost message. */
   timer,
+  /** A federated client, according to its availability trace. */
+  offline,
 }
 
 /** Begin, end, activity, and the node whose work, message or timer is awaited
@@ -124,8 +139,8 @@ export interface Lane {
   node: number;
   spans?: Span[];
   /** Replaces `spans` if there are too many. One character per column: "-"
-   * (idle), "!" (down), or a letter for the share of computing, from "A" (only
-   * waiting) to "Z" (only computing). */
+   * (idle), "!" (down), "_" (offline), or a letter for the share of computing,
+   * from "A" (only waiting) to "Z" (only computing). */
   shades?: string;
   /** Comes with `shades`. One digit per column: the `Activity` that mainly
    * causes its waiting. */
@@ -164,7 +179,8 @@ export interface Traffic {
 /** Activity, awaited node, step, inbound messages in flight, last event. */
 export type NodeState = [Activity, number, number, number, number | null];
 
-/** The state of all nodes after one event, from the `moment` endpoint. */
+/** The state of the nodes after one event, from the `moment` endpoint. If the
+ * request lists nodes, `nodes` and `values` are parallel to that list. */
 export interface RunState {
   event: number | null;
   time: number;
@@ -172,8 +188,75 @@ export interface RunState {
   values?: (number | null)[];
 }
 
+/** The states of a federated client, in the order in which they are counted. */
+export const clientStates = [
+  "offline",
+  "available",
+  "downloading",
+  "training",
+  "uploading",
+] as const;
+export type ClientState = (typeof clientStates)[number];
+
+/** Why the server or a site stopped waiting for a client. */
+export enum Outcome {
+  /** It was still waiting when the recording ended. */
+  open,
+  delivered,
+  late,
+  dropped,
+  crashed,
+}
+
+/** One client's part in one round. It downloads from `sent` to `received`,
+ * trains until `trained`, and uploads until `end`. It is awaited until
+ * `decided`. A null lies beyond the end of the recording. */
+export interface Turn {
+  node: number;
+  round: number;
+  sent: number;
+  received: number | null;
+  trained: number | null;
+  end: number | null;
+  decided: number | null;
+  outcome: Outcome;
+}
+
+/** The clients of a federated run at one time. */
+export interface Cohort {
+  time: number;
+  /** Parallel to `clientStates`. */
+  counts: number[];
+  round: number;
+  /** The turns in the round, and those among them that are awaited. A late
+   * client stays in the round until it stops working. */
+  size: number;
+  awaited: number;
+  /** Up to the request's `limit`, the awaited ones first. */
+  turns: Turn[];
+  /** The failed turns so far: their totals, and the latest, up to `limit`. */
+  late: number;
+  dropped: number;
+  crashed: number;
+  failures: Turn[];
+  /** What these results lack. */
+  notes: string[];
+}
+
+/** The clients of a federated run over time. All arrays are parallel. */
+export interface Population {
+  times: number[];
+  /** Each is parallel to `clientStates`. */
+  counts: number[][];
+  /** The failed turns since the previous time. */
+  late: number[];
+  dropped: number[];
+  crashed: number[];
+}
+
 /** One metric over time. All value arrays are parallel to `times`, with null
- * for a gap. The curve with a null `node` belongs to the whole run. */
+ * for a gap. The curve with a null `node` belongs to the whole run, or to the
+ * joined model of a task with parts. */
 export interface Curves {
   times: number[];
   curves: { node: number | null; values: (number | null)[] }[];

@@ -1,10 +1,17 @@
 // The charts panel. chart_data.ts loads the curves, and plot.tsx draws them.
 
 import { useEffect, useRef, useState } from "preact/hooks";
-import { request, statePrefix, type Curves, type StateFields } from "./api";
+import {
+  request,
+  statePrefix,
+  type Curves,
+  type Run,
+  type StateFields,
+} from "./api";
 import {
   branchTimes,
   curveParams,
+  isJoined,
   seriesOf,
   showsAllNodes,
   useCurves,
@@ -15,7 +22,7 @@ import {
 import { download, toCsv, toSvg } from "./chart_export";
 import { ChartLegend, SeriesLegend } from "./chart_legend";
 import type { Cursor } from "./cursor";
-import { formatTime, humanize } from "./format";
+import { formatTime, humanize, recordingName } from "./format";
 import { useSize, useStore, useTheme } from "./hooks";
 import { Plot, plotFrame, valuesOf } from "./plot";
 import { PlotPointer } from "./plot_pointer";
@@ -162,7 +169,8 @@ function Chart({
   const series = seriesOf(state, overlay, curves, smooth);
   const values = valuesOf(series);
   const log = chosenLog ?? needsLog(values);
-  const hasLegend = !showsAllNodes(state, overlay);
+  const hasLegend =
+    !showsAllNodes(state, overlay) || isJoined(curves[recording]);
   const frame = plotFrame(size, values, log, overlay.end, hasLegend);
   const isEmpty = values.length + series.nonFinite.length === 0;
   const firstNonFinite = curves[recording]?.non_finite[0];
@@ -171,9 +179,20 @@ function Chart({
     store.set({
       metrics: metrics.flatMap((name) => (name === metric ? others : name)),
     });
+  // The chart may have only some nodes' curves, but the file has all.
+  const loadAll = async (i: number) => ({
+    name: overlay.recordings.length > 1 ? recordingName(recordings, i) : "",
+    run: i === recording ? run : await request<Run>("run", { recording: i }),
+    data: await request<Curves>("curves", {
+      recording: i,
+      ...curveParams(metric, overlay),
+    }),
+  });
   const exportCsv = () =>
-    request<Curves>("curves", { recording, ...curveParams(metric, overlay) })
-      .then((data) => download(toCsv(run, data), "text/csv", `${fileName}.csv`))
+    Promise.all(
+      overlay.recordings.filter((i) => curves[i] !== null).map(loadAll),
+    )
+      .then((all) => download(toCsv(all), "text/csv", `${fileName}.csv`))
       .catch(cursor.onError);
   const exportSvg = () =>
     svg.current &&
@@ -223,7 +242,9 @@ function Chart({
         {button("×", "Remove the chart", () => replaceWith())}
       </div>
       <div class="plot" ref={container}>
-        {!isEmpty && hasLegend && <SeriesLegend {...{ series, overlay }} />}
+        {!isEmpty && hasLegend && (
+          <SeriesLegend {...{ series, overlay }} left={frame.left} />
+        )}
         {isEmpty && recording in curves && (
           <p>
             {(isState && stateNote(currentFields)) ||

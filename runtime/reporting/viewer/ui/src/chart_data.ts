@@ -12,7 +12,7 @@ import {
   type StateFields,
 } from "./api";
 import { nodeName, recordingName } from "./format";
-import { nodesWithRole } from "./roles";
+import { isFederated, nodesWithRole } from "./roles";
 import type { State } from "./store";
 import { currentTheme } from "./theme";
 
@@ -91,6 +91,12 @@ export function seriesColor(index: number): string {
 /** Whether each node gets its own line. */
 export function showsAllNodes({ run }: State, overlay: Overlay): boolean {
   return overlay.recordings.length === 1 && run.nodes.length <= maxCurves;
+}
+
+/** Whether a metric scores the joined model of a task with parts, instead of
+ * each node. */
+export function isJoined(data: Curves | null | undefined): boolean {
+  return data?.spread.of === "joined model";
 }
 
 /** Returns the branch points of the overlaid forks, in nanoseconds. */
@@ -189,7 +195,7 @@ export function useCurves(
   // Request only the curves that `seriesOf` draws; an empty list means all.
   // Omit a federated server's `loss`, because each of its events carries the
   // loss of only one client.
-  const isPartial = metric === "loss" && state.run.nodes[0]?.role === "client";
+  const isPartial = metric === "loss" && isFederated(state.run);
   const servers = isPartial ? [] : nodesWithRole(state.run, "server");
   const nodes = showsAllNodes(state, overlay)
     ? []
@@ -232,13 +238,17 @@ export function seriesOf(
     const data = curves[recording];
     if (!data) continue;
     const { times, spread } = data;
-    const color = recordingColor(state, recording);
+    // The legend of a small run gives the colors to its nodes.
+    const color =
+      isJoined(data) && showsAllNodes(state, overlay)
+        ? currentTheme().text
+        : recordingColor(state, recording);
     const selected = data.curves.find(
       (curve) => node !== null && curve.node === node,
     );
     const add = (line: Omit<Line, "times">) =>
       result.lines.push({ ...line, times, values: filter(line.values) });
-    if (showsAllNodes(state, overlay)) {
+    if (showsAllNodes(state, overlay) && !isJoined(data)) {
       // A server repeats the losses of its workers, and would hide their lines.
       // Servers have the highest indices, so draw in reverse order.
       for (const curve of [...data.curves].reverse())

@@ -1,17 +1,38 @@
 // Saves a chart as a CSV or SVG file.
 
 import type { Curves, Run } from "./api";
+import { isJoined } from "./chart_data";
 import { nodeName } from "./format";
 
-/** Returns CSV with the time in seconds and one column per curve. */
-export function toCsv(run: Run, data: Curves): string {
-  const names = data.curves.map((curve) => nodeName(run, curve.node));
-  const rows = data.times.map((time, i) =>
-    [time / 1e9, ...data.curves.map((curve) => curve.values[i] ?? "")].join(
-      ",",
-    ),
-  );
-  return [["seconds", ...names].join(","), ...rows, ""].join("\n");
+/** Quotes a CSV field if needed, and keeps a spreadsheet from taking it for a
+ * formula. */
+function textField(text: string): string {
+  const safe = text.replace(/^[=+\-@\t\r]/, "'$&");
+  return /[",\r\n]/.test(safe) ? `"${safe.replaceAll('"', '""')}"` : safe;
+}
+
+/** Returns CSV with the time in seconds and one column per curve. The `name` of
+ * a run, if any, precedes the names of its columns. */
+export function toCsv(
+  runs: { name: string; run: Run; data: Curves }[],
+): string {
+  const columns = runs.flatMap(({ name, run, data }) => {
+    const rows = new Map(data.times.map((time, i) => [time, i]));
+    return data.curves.map(({ node, values }) => ({
+      title:
+        (name && `${name}: `) +
+        (isJoined(data) ? data.spread.of : nodeName(run, node)),
+      at: (time: number) => values[rows.get(time) ?? -1] ?? "",
+    }));
+  });
+  const times = [...new Set(runs.flatMap(({ data }) => data.times))];
+  const lines = [
+    ["seconds", ...columns.map(({ title }) => textField(title))],
+    ...times
+      .sort((a, b) => a - b)
+      .map((time) => [time / 1e9, ...columns.map(({ at }) => at(time))]),
+  ];
+  return lines.map((fields) => `${fields.join(",")}\n`).join("");
 }
 
 /** Returns a plot as a standalone SVG document, with its title and the names of

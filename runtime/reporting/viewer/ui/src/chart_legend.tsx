@@ -12,7 +12,7 @@ import {
   type Series,
 } from "./chart_data";
 import type { Cursor } from "./cursor";
-import { formatTime, recordingName } from "./format";
+import { folderOf, formatTime, px, recordingName } from "./format";
 import type { Store } from "./store";
 
 interface Props {
@@ -75,13 +75,14 @@ function FirstDifference({ store, cursor, other }: Props & { other: number }) {
   );
 }
 
-/** Links to the branch point of a fork and lists its overrides. */
+/** Links to the branch point of a fork, and names its overrides and its
+ * directory. */
 function BranchPoint({ store, cursor }: Props) {
   const { recording, recordings } = store.state;
-  const fork = recordings[recording]?.fork;
+  const { fork, file = "" } = recordings[recording] ?? {};
   if (!fork) return null;
   const settings = fork.settings.join(", ");
-  return (
+  return [
     <span class="branch-point" title={settings}>
       <button
         type="button"
@@ -93,8 +94,11 @@ function BranchPoint({ store, cursor }: Props) {
       </button>
       {fork.parent === null && " (parent not found)"}
       {settings && `: ${settings}`}
-    </span>
-  );
+    </span>,
+    <span class="folder" title={folderOf(file)}>
+      saved in {folderOf(file)}
+    </span>,
+  ];
 }
 
 /** Names the lines and the band of one chart, which depend on its metric. If
@@ -103,15 +107,18 @@ function BranchPoint({ store, cursor }: Props) {
 export function SeriesLegend({
   series: { lines, band },
   overlay,
+  left,
 }: {
   series: Series;
   overlay: Overlay;
+  /** Where the y axis ends, in CSS pixels. */
+  left: number;
 }) {
   const named = overlay.recordings.length > 1 ? lines.slice(-1) : [...lines];
   return (
-    <div class="chart-legend series">
+    <div class="chart-legend series" style={{ left: px(left) }}>
       {named.reverse().map(({ color, label }) => (
-        <span>
+        <span title={label}>
           <i style={{ background: color }} /> {label}
         </span>
       ))}

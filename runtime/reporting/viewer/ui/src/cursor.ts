@@ -8,6 +8,12 @@ import {
 } from "./api";
 import type { Store, TimeWindow } from "./store";
 
+/** Moves the states of the requested `nodes` to these nodes' indices. */
+function byNode(moment: RunState, nodes: number[]): RunState {
+  const states = nodes.map((node, i) => [node, moment.nodes[i]]);
+  return { ...moment, nodes: Object.assign([], Object.fromEntries(states)) };
+}
+
 /** Navigates a recording: moves the playhead (the current time and event) and
  * the timeline's window (the visible time range). */
 export class Cursor {
@@ -21,7 +27,8 @@ export class Cursor {
       (moment, params) => {
         const { playing, event, time } = this.store.state;
         const scrubbed = "time" in params;
-        this.store.set({ moment });
+        const { nodes } = params as { nodes?: number[] };
+        this.store.set({ moment: nodes ? byNode(moment, nodes) : moment });
         // After a seek by time, the response tells the current event. After a
         // request by event, ask again if the user has moved on in the meantime.
         if (scrubbed && (playing || time === (params as { time: number }).time))
@@ -32,7 +39,14 @@ export class Cursor {
       this.onError,
     );
     store.subscribe((changed) => {
-      if (changed.has("colorMetric")) this.refresh();
+      const { population, forking } = store.state;
+      if (
+        changed.has("colorMetric") ||
+        changed.has("population") ||
+        (changed.has("node") && population) ||
+        (changed.has("forking") && forking)
+      )
+        this.refresh();
     });
   }
 
@@ -48,35 +62,35 @@ export class Cursor {
     });
   };
 
-  /** Fetches all node states at the current event. */
+  #requestState(position: { event: number } | { time: number }): void {
+    const { recording, colorMetric, population, node } = this.store.state;
+    // The states of 100,000 clients would take megabytes.
+    const scope = population
+      ? { nodes: node === null ? [] : [node] }
+      : { metric: colorMetric };
+    this.#stateClient.request({ recording, ...position, ...scope });
+  }
+
+  /** Fetches the nodes' states at the current event. */
   refresh(): void {
-    const { recording, event, colorMetric } = this.store.state;
-    this.#stateClient.request({
-      recording,
-      event: event >= this.store.state.run.first ? event : -1,
-      metric: colorMetric,
-    });
+    const { event, run } = this.store.state;
+    this.#requestState({ event: event >= run.first ? event : -1 });
   }
 
   /** Moves the playhead to `time`; the current event updates asynchronously. */
   scrub(time: number): void {
-    const { recording, run, colorMetric } = this.store.state;
+    const { run } = this.store.state;
     const target = Math.round(Math.min(Math.max(time, 0), run.end));
     this.store.set({ time: target, following: false });
-    this.#stateClient.request({ recording, time: target, metric: colorMetric });
+    this.#requestState({ time: target });
   }
 
   /** Like `scrub`, but for playback. It does not round the time, so that the
    * small advances of slow playback add up. It is unrelated to the state
    * `following`, which tracks the end of a live run. */
   follow(time: number): void {
-    const { recording, colorMetric } = this.store.state;
     this.store.set({ time });
-    this.#stateClient.request({
-      recording,
-      time: Math.floor(time),
-      metric: colorMetric,
-    });
+    this.#requestState({ time: Math.floor(time) });
   }
 
   /** Seeks to an event. */

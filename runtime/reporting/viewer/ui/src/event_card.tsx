@@ -3,8 +3,10 @@
 
 import { useState } from "preact/hooks";
 import { Activity, LoadState, type RunEvent } from "./api";
+import { openForkDialog } from "./fork";
 import { useCommand, useStore } from "./hooks";
 import type { Player } from "./player";
+import { isFederated } from "./roles";
 import type { Store } from "./store";
 import { activities } from "./theme";
 import {
@@ -96,7 +98,7 @@ export function EventCard({
         Causes <kbd>w</kbd>
       </button>{" "}
       {capabilities.fork && (
-        <button type="button" onClick={() => store.set({ forking: true })}>
+        <button type="button" onClick={() => openForkDialog(store)}>
           Fork <kbd>f</kbd>
         </button>
       )}{" "}
@@ -123,8 +125,14 @@ export function togglePin(store: Store): void {
 /** Counts the nodes by activity. During playback it replaces the event details,
  * which would flicker. */
 function PlaybackSummary({ store, player }: { store: Store; player: Player }) {
-  const { moment, run, time } = useStore(store, "moment", "time");
-  const current = run.nodes.map((_, node) => player.activityAt(node, time)[0]);
+  const { moment, run, time, population } = useStore(store, "moment", "time");
+  // The population view has counts of its own.
+  const nodes = population ? [] : run.nodes;
+  const current = nodes.map((_, node) => player.activityAt(node, time)[0]);
+  const listed = activities.filter(
+    (activity) =>
+      !population && (activity !== Activity.offline || isFederated(run)),
+  );
   const count = (activity: Activity) =>
     current.filter((own) => own === activity).length;
   return (
@@ -134,7 +142,7 @@ function PlaybackSummary({ store, player }: { store: Store; player: Player }) {
         event {moment?.event ?? 0} of {run.events}
       </p>
       <dl>
-        {activities.map((activity) => [
+        {listed.map((activity) => [
           <dt>{Activity[activity]}</dt>,
           <dd>{count(activity)}</dd>,
         ])}

@@ -9,6 +9,19 @@ import { useStore } from "./hooks";
 import type { Store } from "./store";
 import { formatTime } from "./format";
 
+/** Opens the dialog, and holds the playhead at the current event. */
+export function openForkDialog(store: Store): void {
+  const { capabilities, playing, moment, time } = store.state;
+  if (!capabilities.fork) return;
+  store.set({
+    forking: true,
+    playing: false,
+    following: false,
+    // During playback, the time runs ahead of the event.
+    time: playing ? (moment?.time ?? 0) : time,
+  });
+}
+
 /** Branches the recording at the current event, with new settings. */
 export function ForkDialog({
   store,
@@ -17,14 +30,15 @@ export function ForkDialog({
   store: Store;
   open: (recording: number, event: number) => Promise<void>;
 }) {
-  const { forking } = useStore(store, "forking");
+  const { forking } = useStore(store, "forking", "event");
   const [text, setText] = useState("");
   const [error, setError] = useState("");
   const [busy, setBusy] = useState(false);
   const [scenario, setScenario] = useState<Scenario | null>(null);
-  const { recording, event, time } = store.state;
+  const { recording, event, time, run } = store.state;
   useEffect(() => {
     setScenario(null);
+    setError("");
     if (forking)
       request<Scenario>("scenario", { recording, event })
         .then(setScenario)
@@ -54,8 +68,10 @@ export function ForkDialog({
     <Dialog label="Fork" close={close}>
       <h2>Fork this run</h2>
       <p>
-        Start a new run from event {event}, at {formatTime(time)}, with these
-        scenario overrides:
+        {event < run.first
+          ? "Repeat this run from its start"
+          : `Start a new run from event ${event}, at ${formatTime(time)},`}{" "}
+        with these scenario overrides:
       </p>
       <textarea
         aria-label="Overrides, one per line"

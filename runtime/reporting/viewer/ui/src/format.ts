@@ -14,17 +14,48 @@ export function timeUnit(ns: number): [string, number] {
   return units.find(([, size]) => Math.abs(ns) >= size) ?? ["ns", 1];
 }
 
-/** Formats a time as "12.5 ms", with enough digits to show `resolution` ns. */
+export const [second, minute, hour] = [1e9, 60e9, 3600e9];
+
+/** Formats a time as "2 h 5 min 30.5 s", without the parts that are zero.
+ * @param digits the decimals of the seconds */
+export function clockText(ns: number, digits: number): string {
+  const step = second / 10 ** digits;
+  const rounded = Math.round(ns / step) * step;
+  const seconds = (rounded % minute) / second;
+  return [
+    rounded >= hour && `${Math.floor(rounded / hour)} h`,
+    rounded % hour >= minute && `${Math.floor((rounded % hour) / minute)} min`,
+    seconds > 0 && `${seconds.toFixed(digits)} s`,
+  ]
+    .filter(Boolean)
+    .join(" ");
+}
+
+/** Formats a time as "12.5 ms" or "3 h 20 min", with enough digits to show
+ * `resolution` ns. */
 export function formatTime(ns: number, resolution = 0): string {
   const [unit, scale] = timeUnit(ns);
   const digits =
     resolution > 0
       ? Math.min(6, Math.max(0, Math.ceil(Math.log10(scale / resolution))))
       : -1;
+  if (ns >= hour && digits < 0)
+    return clockText(Math.round(ns / minute) * minute, 0);
+  if (ns >= minute) return clockText(ns, Math.max(digits, 0));
   const value = ns / scale;
   const text =
     digits < 0 ? String(Number(value.toPrecision(4))) : value.toFixed(digits);
   return ns === 0 ? "0" : `${text} ${unit}`;
+}
+
+/** Formats a count as "100,000". */
+export function formatCount(count: number): string {
+  return count.toLocaleString("en-US");
+}
+
+/** Returns the directory of a recording's file. */
+export function folderOf(file: string): string {
+  return file.replace(/\/?[^/]*$/, "") || ".";
 }
 
 export function formatNumber(value: number | null | undefined): string {
@@ -106,7 +137,10 @@ export function describeRun(run: Run): string {
   for (const node of run.nodes)
     roles.set(node.role, (roles.get(node.role) ?? 0) + 1);
   const nodes = [...roles]
-    .map(([role, count]) => `${count} ${role}${count === 1 ? "" : "s"}`)
+    .map(
+      ([role, count]) =>
+        `${formatCount(count)} ${role}${count === 1 ? "" : "s"}`,
+    )
     .join(", ");
   const details = [protocol, model && data ? `${model} on ${data}` : model];
   return [nodes, ...details, `${run.clock} clock`, formatTime(run.end)]

@@ -100,12 +100,12 @@ export class Graph {
     );
     store.subscribe((changed) => {
       if (changed.has("grouped")) this.#expandedGroup = null;
-      if (["run", "grouped", "edges"].some((key) => changed.has(key as "run")))
-        this.#updateLayout();
+      const keys = ["run", "grouped", "edges", "population"] as const;
+      if (keys.some((key) => changed.has(key))) this.#updateLayout();
       const { playing, event, following } = store.state;
       if (
         playing ||
-        !["event", "playing", "time", "run"].some((key) =>
+        !["event", "playing", "time", "run", "population"].some((key) =>
           changed.has(key as "run"),
         )
       )
@@ -149,7 +149,8 @@ export class Graph {
   }
 
   #fetchTraffic(): void {
-    const { recording, time } = this.store.state;
+    const { recording, time, population } = this.store.state;
+    if (population) return;
     const now = Math.floor(time);
     this.#trafficClient.request({
       recording,
@@ -165,7 +166,8 @@ export class Graph {
   }
 
   #updateLayout(): void {
-    const { run, grouped, edges } = this.store.state;
+    const { run, grouped, edges, population } = this.store.state;
+    if (population) return;
     this.#layout = layoutGraph(run, grouped, this.#expandedGroup);
     // Merge the edges into one line per pair of circles, whatever their
     // direction. A collapsed group is one circle, which its first member stands
@@ -291,6 +293,7 @@ export class Graph {
   }
 
   #drawEdges(): void {
+    if (this.store.state.population) return;
     this.#updateRadii();
     this.#placeCaptions();
     const ctx = this.#edgeLayer.clear();
@@ -307,6 +310,7 @@ export class Graph {
   }
 
   #draw(): void {
+    if (this.store.state.population) return;
     const { run, time, moment, node, event, playing } = this.store.state;
     const handler =
       moment?.nodes.findIndex((state) => state[4] === event) ?? -1;

@@ -48,6 +48,10 @@ export function HelpDialog({
         with one lane per node.
       </p>
       <p>
+        A federated run with many clients shows their counts by state instead of
+        the graph, and has lanes only for the clients of the current round.
+      </p>
+      <p>
         Drag on a chart to select a range. On the timeline, drag to seek and
         scroll to zoom.
       </p>

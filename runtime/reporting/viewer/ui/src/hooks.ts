@@ -88,18 +88,19 @@ export function useCommandAtCursor(store: Store, line: string): CommandState {
   return useCommand(recording, playing ? pausedEvent : event, line);
 }
 
-/** Runs `query` whenever the current event or `queryKey` changes (debounced),
- * except during playback. */
+/** Runs `query` whenever the current event or `queryKey` changes, and after a
+ * debugger command (debounced), except during playback. */
 export function useQuery<T>(
   store: Store,
   queryKey: string,
   query: (state: State, event: number) => Promise<T>,
 ): { response: T | null; error: string } {
-  const { recording, event, playing } = useStore(
+  const { recording, event, playing, commands } = useStore(
     store,
     "recording",
     "event",
     "playing",
+    "commands",
     "pinned",
   );
   const [result, setResult] = useState<{ response: T | null; error: string }>({
@@ -123,6 +124,6 @@ export function useQuery<T>(
       active = false;
       clearTimeout(timer);
     };
-  }, [recording, event, playing, queryKey]);
+  }, [recording, event, playing, commands, queryKey]);
   return result;
 }

@@ -16,7 +16,7 @@ import { characterWidth, timeTicks } from "./ticks";
 import { chains } from "./cursor";
 
 /** Width of the lane labels, in CSS pixels. */
-export const gutterWidth = 112;
+export const gutterWidth = 124;
 export const rulerHeight = 28;
 /** The y coordinate at which the ruler's labels end, and its grid lines and
  * markers begin. */
@@ -34,6 +34,7 @@ export interface LaneGeometry {
   /** The nodes whose lanes are in view. */
   visible: number[];
   x(time: number): number;
+  /** NaN for a node without a lane, so that a canvas draws nothing there. */
   y(node: number): number;
 }
 
@@ -81,7 +82,7 @@ export function drawNames(
   for (const i of geometry.visible) {
     ctx.font = `${i === node ? 600 : 400} 12px ${theme.font}`;
     ctx.fillStyle = i === node ? theme.accent : theme.muted;
-    const name = nodeName(run, i) + (slowdownOf(run, i) ? " (slow)" : "");
+    const name = nodeName(run, i) + (slowdownOf(state, i) ? " (slow)" : "");
     ctx.fillText(name, gutterWidth - 10, geometry.y(i), gutterWidth - 12);
   }
 }
@@ -127,7 +128,9 @@ export function drawBars(
       const x = geometry.x(begin);
       ctx.fillStyle = activityColor(activity);
       const thin =
-        activity !== Activity.computing && activity !== Activity.down;
+        activity !== Activity.computing &&
+        activity !== Activity.down &&
+        activity !== Activity.offline;
       // A 1 px gap separates consecutive computations.
       const width = Math.max(
         geometry.x(end) - x - (activity === Activity.computing ? 1 : 0),
@@ -149,17 +152,17 @@ export function drawBars(
       const letter = shades[i] as string;
       const x = geometry.x(from + i * step);
       const width = geometry.x(from + (i + 1) * step) - x + 0.5;
-      const fraction =
-        letter === "-" || letter === "!" ? 0 : (letter.charCodeAt(0) - 65) / 25;
+      if (letter === " ") continue;
       if (letter === "-") {
         ctx.fillStyle = activityColor(Activity.idle);
         ctx.fillRect(x, top + height * 0.35, width, height * 0.3);
         continue;
       }
-      ctx.fillStyle = activityColor(
-        letter === "!" ? Activity.down : Number(causes?.[i]),
-      );
+      const absence = { "!": Activity.down, _: Activity.offline }[letter];
+      ctx.fillStyle = activityColor(absence ?? Number(causes?.[i]));
       ctx.fillRect(x, top, width, height);
+      if (absence) continue;
+      const fraction = (letter.charCodeAt(0) - 65) / 25;
       ctx.fillStyle = activityColor(Activity.computing);
       ctx.fillRect(x, top + height * (1 - fraction), width, height * fraction);
     }
@@ -174,10 +177,12 @@ export function drawTraffic(
   state: State,
 ): void {
   const { whole: complete, messages, events } = traffic;
-  const { arrows, node, run } = state;
+  const { arrows, node, run, population } = state;
   const { kinds, text: textColor } = currentTheme();
   const showArrows = arrows && messages <= maxArrows;
   for (const [, kind, source, to, begin, time] of events) {
+    // The turns of a population already show their messages.
+    if (population && node !== source && node !== to) continue;
     const x = geometry.x(time);
     if (showArrows && source >= 0) {
       ctx.globalAlpha =

@@ -13,6 +13,7 @@ import {
 import { Header, Legend, PlaybackControls } from "./toolbars";
 import { BreakdownDialog } from "./breakdown";
 import { Charts } from "./chart";
+import { followCohort } from "./cohort";
 import { EventCard } from "./event_card";
 import { ForkDialog } from "./fork";
 import { Graph } from "./graph";
@@ -25,7 +26,9 @@ import { restoreTheme } from "./theme";
 import { loadPreference } from "./preferences";
 import { NodeCard } from "./node_card";
 import { Player } from "./player";
+import { PopulationView } from "./population";
 import { Prompt } from "./prompt";
+import { isFederated } from "./roles";
 import { initialView, defaultMetrics, Store, type State } from "./store";
 import { Timeline } from "./timeline";
 import { Tour } from "./tour";
@@ -34,6 +37,8 @@ import "./page.css";
 
 /** Graphs with more nodes are grouped by default. */
 const maxUngroupedNodes = 250;
+/** Federated runs with more nodes open in the population view. */
+const maxGraphClients = 50;
 
 /** Returns the state for a newly opened recording. Valid settings in the URL
  * override the defaults. */
@@ -57,6 +62,8 @@ function initialState(
     run,
     following: isGrowing && urlState.event === undefined,
     grouped: run.nodes.length > maxUngroupedNodes,
+    population: isFederated(run) && run.nodes.length > maxGraphClients,
+    cohort: null,
     event: Math.min(
       Math.max(urlState.event ?? 0, run.first - 1),
       run.first + run.events - 1,
@@ -127,6 +134,8 @@ async function start(): Promise<void> {
     recordings,
     capabilities,
     revision: 0,
+    commands: 0,
+    connected: true,
     hover: null,
     arrows: true,
     edges: "bytes",
@@ -141,6 +150,7 @@ async function start(): Promise<void> {
   const cursor = new Cursor(store);
   const player = new Player(store, cursor);
   const poller = new ProgressPoller(store, cursor);
+  followCohort(store, cursor);
   // Switching recordings reuses the store and all panels.
   const open = async (next: number, at: UrlState = {}) => {
     try {
@@ -203,6 +213,7 @@ async function start(): Promise<void> {
   const network = appendElement("network", stage);
   const legend = appendElement("legend-container", network);
   const graph = appendElement("graph", network);
+  const population = appendElement("population", network);
   const chartSplitter = appendElement("splitter", stage);
   const charts = appendElement("charts", stage);
   const aside = appendElement("aside", stage, "aside");
@@ -216,20 +227,25 @@ async function start(): Promise<void> {
 
   installSplitter(chartSplitter, charts, "width", "--charts-width");
   installSplitter(timelineSplitter, timeline, "height", "--timeline-height");
-  store.subscribe(() =>
-    body.classList.toggle("expanded", store.state.expanded),
-  );
+  const showLayout = () => {
+    body.classList.toggle("expanded", store.state.expanded);
+    body.classList.toggle("with-population", store.state.population);
+  };
+  showLayout();
+  store.subscribe(showLayout);
 
   const offerTour = capabilities.tour && loadPreference("toured") === undefined;
   render(
     <Header
       store={store}
+      cursor={cursor}
       open={(index) => void switchTo(index)}
       tour={offerTour ? () => void tour() : null}
     />,
     head,
   );
   render(<Legend store={store} />, legend);
+  render(<PopulationView store={store} cursor={cursor} />, population);
   render(
     <PlaybackControls store={store} cursor={cursor} player={player} />,
     playback,

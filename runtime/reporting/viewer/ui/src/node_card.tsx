@@ -2,8 +2,8 @@
 // predictions, pending messages, links and options.
 
 import { useState } from "preact/hooks";
-import type { RunEvent } from "./api";
-import { useCommandAtCursor, useStore } from "./hooks";
+import { request, type Edge, type RunEvent } from "./api";
+import { useCommandAtCursor, useQuery, useStore } from "./hooks";
 import { Parameters } from "./parameters";
 import type { Player } from "./player";
 import { PredictionsTab } from "./predictions";
@@ -54,7 +54,7 @@ export function NodeCard({
   if (node === null) return null;
   const info = run.nodes[node];
   if (!info) return null;
-  const slowdown = slowdownOf(run, node);
+  const slowdown = slowdownOf(store.state, node);
   return (
     <section>
       <div class="title">
@@ -91,11 +91,13 @@ export function NodeCard({
         {tab === "Parameters" && (
           <Parameters store={store} cursor={cursor} node={node} />
         )}
-        {tab === "Predictions" && <PredictionsTab store={store} node={node} />}
+        {tab === "Predictions" && (
+          <PredictionsTab {...{ store, cursor, node }} />
+        )}
         {tab === "Inbox" && <Inbox store={store} id={info.id} />}
+        {tab === "Links" && <Links store={store} node={node} />}
         {tab === "Options" && <Options store={store} id={info.id} />}
       </div>
-      {tab === "Links" && <Links store={store} node={node} />}
     </section>
   );
 }
@@ -147,9 +149,20 @@ function Inbox({ store, id }: { store: Store; id: number }) {
   );
 }
 
+/** Lists the messages that have arrived on each edge of a node so far. */
 function Links({ store, node }: { store: Store; node: number }) {
   const { run } = store.state;
-  const edges = run.edges.filter(([from, to]) => from === node || to === node);
+  const { response, error } = useQuery(
+    store,
+    String(node),
+    ({ recording, event }) =>
+      request<{ edges: Edge[] }>("links", { recording, event, node }),
+  );
+  if (error) return <p class="muted">{error}</p>;
+  // A server may have thousands of edges, so list those with traffic first.
+  const edges = [...(response?.edges ?? [])].sort(
+    (a, b) => Math.sign(b[2]) - Math.sign(a[2]),
+  );
   return (
     <table>
       <thead>
@@ -176,7 +189,7 @@ function Links({ store, node }: { store: Store; node: number }) {
             </td>
             <td class="number">{messages}</td>
             <td class="number">{formatBytes(bytes)}</td>
-            <td class="number">{formatTime(latency)}</td>
+            <td class="number">{messages > 0 ? formatTime(latency) : "–"}</td>
           </tr>
         ))}
       </tbody>

@@ -50,6 +50,10 @@ export function drawNode(
       // The colormap runs from dark to light.
       textColor = fraction > 0.55 ? "#111" : "#fff";
     }
+  } else if (activity === Activity.offline) {
+    ctx.fillStyle = activityColor(activity);
+    ctx.fill();
+    textColor = theme.faint;
   } else if (activity === Activity.computing) {
     // Show the gradient computation's progress as a pie.
     ctx.globalAlpha = 0.25;

@@ -8,8 +8,8 @@ import {
   type Layers,
   type RunState,
   type RunEvent,
-  type CommandResult,
 } from "./api";
+import { ExactNotice } from "./exact_notice";
 import { useQuery, useCommandAtCursor } from "./hooks";
 import { LayerCard } from "./layer_card";
 import type { State, Store } from "./store";
@@ -91,15 +91,14 @@ export function Parameters({
   cursor: Cursor;
   node: number;
 }) {
-  const { run, recordings, recording, pinned, capabilities } = store.state;
+  const { run, recordings, recording, pinned } = store.state;
   const [kind, setKind] = useState<string>("weights");
   const [other, setOther] = useState("");
   const [layer, setLayer] = useState("");
-  const [revision, setRevision] = useState(0);
   useEffect(() => setOther(""), [recording]);
   const { response, error } = useQuery<Layers>(
     store,
-    `${node} ${kind} ${other} ${layer} ${revision}`,
+    `${node} ${kind} ${other} ${layer}`,
     async (state, event) =>
       request<Layers>("layers", {
         ...position(state, event),
@@ -109,14 +108,6 @@ export function Parameters({
         ...(await comparisonParams(state, node, event, other)),
       }),
   );
-  const reexecute = () =>
-    void request<CommandResult>("command", {
-      recording,
-      event: 0,
-      line: "exact on",
-    })
-      .then(() => setRevision(revision + 1))
-      .catch(cursor.onError);
   const plot = (name: string) =>
     store.set({
       metrics: [...new Set([statePrefix + name, ...store.state.metrics])],
@@ -133,7 +124,10 @@ export function Parameters({
         <select
           aria-label="State"
           value={kind}
-          onChange={(e) => setKind(e.currentTarget.value)}
+          onChange={(e) => {
+            setKind(e.currentTarget.value);
+            if (other === "mean") setOther(""); // only parameters have a mean
+          }}
         >
           {kinds.map(([name, text]) => (
             <option value={name}>{text}</option>
@@ -145,7 +139,7 @@ export function Parameters({
           onChange={(e) => setOther(e.currentTarget.value)}
         >
           <option value="">norm</option>
-          {kind === "weights" && (
+          {kind === "weights" && run.metrics.includes("mean_distance") && (
             <option value="mean">distance to the mean</option>
           )}
           {pinned && (
@@ -171,17 +165,7 @@ export function Parameters({
             )}
         </select>
       </div>
-      {error && <p class="muted">{error}</p>}
-      {capabilities.exact && (error || (response && !response.exact)) && (
-        <p class="muted">
-          {response &&
-            !error &&
-            `Showing the snapshot at event ${response.event}. `}
-          <button type="button" class="link" onClick={reexecute}>
-            Re-execute for the exact state
-          </button>
-        </p>
-      )}
+      <ExactNotice {...{ store, cursor, response, error }} />
       {kind === "state" && response && layers.length === 0 && (
         <p class="muted">This node has no protocol state.</p>
       )}

@@ -45,6 +45,7 @@ function mainSpan({ spans, shades, causes }: Lane, time: number): Span {
   [...(shades ?? "")].forEach((letter, i) => {
     if (letter === "-") return add(Activity.idle, -1, 1);
     if (letter === "!") return add(Activity.down, -1, 1);
+    if (letter === "_") return add(Activity.offline, -1, 1);
     const fraction = (letter.charCodeAt(0) - 65) / 25;
     add(Activity.computing, -1, fraction);
     add(Number(causes?.[i]), -1, 1 - fraction);
@@ -114,7 +115,12 @@ export class Player {
       cursor.onError,
     );
     store.subscribe((changed) => {
-      if (changed.has("run") || changed.has("speed")) this.#reset();
+      if (
+        changed.has("run") ||
+        changed.has("speed") ||
+        changed.has("population")
+      )
+        this.#reset();
       if (changed.has("playing") && store.state.playing) this.#start();
     });
   }
@@ -174,16 +180,16 @@ export class Player {
   }
 
   #frame = (now: number): void => {
-    const { playing, speed, run, window } = this.store.state;
+    const { playing, speed, run, window, population } = this.store.state;
     if (!playing) return;
     // Do not skip ahead after the tab was in the background.
     const elapsed = Math.min((now - this.#lastFrameAt) / 1000, 0.1);
     this.#lastFrameAt = now;
     const from = this.store.state.time;
-    this.#fetch(from);
-    // Wait for the first chunk.
+    // Only the graph needs chunks. It waits for the first.
+    if (!population) this.#fetch(from);
     const time =
-      this.#chunks.length === 0
+      !population && this.#chunks.length === 0
         ? from
         : Math.min(from + elapsed * speed, run.end);
     // The playhead moves in every frame, but the nodes' states need a request,

@@ -1,6 +1,6 @@
 // Draws the axes and lines of one chart. plot_pointer.tsx handles the mouse.
 
-import type { Ref } from "preact";
+import type { ComponentChildren, Ref } from "preact";
 import type { Line, Series } from "./chart_data";
 import { currentTheme } from "./theme";
 import { characterWidth, timeTicks } from "./ticks";
@@ -35,18 +35,23 @@ export function valuesOf({ lines, band }: Series): number[] {
     .filter((value): value is number => value !== null);
 }
 
-/** Fits the axes to the values and the left margin to their labels. */
+/** Fits the axes to the values and the left margin to their labels, or to
+ * `minCharacters`. */
 export function plotFrame(
   { width, height }: { width: number; height: number },
   values: number[],
   log: boolean,
   end: number,
   hasLegend: boolean,
+  minCharacters = 5,
 ): PlotFrame {
   const [top, bottom] = [hasLegend ? 28 : 16, height - 22];
   const intervals = Math.min(8, (bottom - top) / tickSpacing);
   const scale = valueScale(values.length > 0 ? values : [0], log, intervals);
-  const longest = Math.max(5, ...scale.ticks.map((tick) => tick.label.length));
+  const longest = Math.max(
+    minCharacters,
+    ...scale.ticks.map((tick) => tick.label.length),
+  );
   const left = longest * characterWidth + 14;
   return { width, height, left, right: width - 24, top, bottom, end, scale };
 }
@@ -55,25 +60,32 @@ export function xOf({ left, right, end }: PlotFrame, time: number): number {
   return left + (Math.min(Math.max(time, 0), end) / end) * (right - left);
 }
 
-/** Draws a series as SVG. It uses no style sheet, so that it can be exported. */
+export function yOf({ top, bottom, scale }: PlotFrame, value: number): number {
+  return bottom - scale.position(value) * (bottom - top);
+}
+
+/** Draws a series, or other `children`, as SVG. It uses no style sheet, so that
+ * it can be exported. */
 export function Plot({
   frame,
-  series,
-  branches,
+  series = { lines: [], band: null, nonFinite: [] },
+  branches = [],
   title,
-  svg,
+  svg = null,
+  children,
 }: {
   frame: PlotFrame;
-  series: Series;
+  series?: Series;
   /** The times at which forks left their parents. */
-  branches: number[];
+  branches?: number[];
   title: string;
-  svg: Ref<SVGSVGElement>;
+  svg?: Ref<SVGSVGElement>;
+  children?: ComponentChildren;
 }) {
   const { width, height, left, right, top, bottom, end, scale } = frame;
   const theme = currentTheme();
   const x = (time: number) => xOf(frame, time);
-  const y = (value: number) => bottom - scale.position(value) * (bottom - top);
+  const y = (value: number) => yOf(frame, value);
   const points = (times: number[], values: Line["values"]) =>
     values.flatMap((value, i) =>
       value === null
@@ -131,6 +143,7 @@ export function Plot({
           </text>,
         ])}
       </g>
+      {children}
       {band && points(band.times, band.high).length > 0 && (
         <path
           d={`M${[...points(band.times, band.high), ...points(band.times, band.low).reverse()].join("L")}Z`}

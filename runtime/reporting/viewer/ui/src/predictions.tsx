@@ -1,4 +1,6 @@
 import { request, type Predictions } from "./api";
+import type { Cursor } from "./cursor";
+import { ExactNotice } from "./exact_notice";
 import { useQuery } from "./hooks";
 import { Pixels } from "./pixels";
 import type { Store } from "./store";
@@ -13,9 +15,11 @@ function label(name: number | string) {
  * the first sample. */
 export function PredictionsTab({
   store,
+  cursor,
   node,
 }: {
   store: Store;
+  cursor: Cursor;
   node: number;
 }) {
   const { response, error } = useQuery<Predictions>(
@@ -24,7 +28,8 @@ export function PredictionsTab({
     ({ recording }, event) =>
       request<Predictions>("predictions", { recording, event, node }),
   );
-  if (error) return <p class="muted">{error}</p>;
+  const notice = <ExactNotice {...{ store, cursor, response, error }} />;
+  if (error) return notice;
   if (!response) return <p class="muted">Loading the data…</p>;
   const [height = 1, width = 1] = response.shape.slice(-2);
   const correct = response.samples.filter(
@@ -32,6 +37,7 @@ export function PredictionsTab({
   ).length;
   return (
     <>
+      {notice}
       <p class="muted">
         {response.samples[0]?.classes &&
           `${correct} of ${response.samples.length} test samples classified correctly. `}

@@ -54,7 +54,12 @@ export class ProgressPoller {
     setTimeout(
       () => {
         this.#poll()
-          .catch(this.cursor.onError)
+          .then(() => this.store.set({ connected: true }))
+          .catch((error: unknown) => {
+            // A run that is killed takes its viewer's server with it.
+            this.store.set({ connected: false, following: false });
+            this.cursor.onError(error);
+          })
           .finally(() => {
             this.#busy = false;
             this.#schedule();

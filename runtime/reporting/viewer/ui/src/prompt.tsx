@@ -129,6 +129,7 @@ export function Prompt({
       const { recording, event } = store.state;
       const result = await cursor.command(line);
       setOutput({ text: result?.text ?? "", isError: false });
+      store.set({ commands: store.state.commands + 1 });
       if (line.startsWith("mark")) setRevision(revision + 1);
       // `until` searches only forward, so point out an earlier match.
       if (/^until\s/.test(line) && event > cursor.start) {

@@ -2,6 +2,7 @@
 // site is a node that aggregates some federated clients for the server.
 
 import type { Run, RunNode } from "./api";
+import type { State } from "./store";
 
 /** The timeline shows this many lanes without scrolling. */
 const visibleLanes = 8;
@@ -12,6 +13,10 @@ const maxLeadingStragglers = 3;
 /** Whether a node is a server or a site. */
 export function isAggregator({ role }: RunNode): boolean {
   return role === "server" || role === "site";
+}
+
+export function isFederated(run: Run): boolean {
+  return run.nodes[0]?.role === "client";
 }
 
 /** Returns the indices of the nodes with a role. */
@@ -35,9 +40,20 @@ export function nodesBySite(run: Run): Map<number, number[]> {
 }
 
 /** Returns the nodes in the order of their lanes: the first server, the worst
- * stragglers of a large run, the other servers and sites, and the rest. */
-export function laneOrder(run: Run): number[] {
+ * stragglers of a large run, the other servers and sites, and the rest. The
+ * population view has lanes only for the server, the clients of the round, and
+ * the selected node. */
+export function laneOrder({ run, population, cohort, node }: State): number[] {
   const servers = nodesWithRole(run, "server");
+  if (population) {
+    const clients = [...(cohort?.turns ?? [])]
+      .sort(
+        (a, b) => a.sent - b.sent || (b.end ?? run.end) - (a.end ?? run.end),
+      )
+      .map((turn) => turn.node);
+    const other = node === null || clients.includes(node) ? [] : [node];
+    return [...new Set([...servers, ...other, ...clients])];
+  }
   const slow = run.nodes.length > visibleLanes ? run.stragglers : [];
   return [
     ...new Set([
@@ -50,7 +66,12 @@ export function laneOrder(run: Run): number[] {
   ];
 }
 
-/** Returns a straggler's compute time relative to the median node's. */
-export function slowdownOf(run: Run, node: number): number | undefined {
-  return run.stragglers.find(([straggler]) => straggler === node)?.[1];
+/** Returns a straggler's compute time relative to the median node's, under the
+ * settings that apply at the current event. */
+export function slowdownOf(
+  { run, event }: State,
+  node: number,
+): number | undefined {
+  const period = run.periods.filter(({ first }) => first <= event).at(-1);
+  return period?.stragglers.find(([straggler]) => straggler === node)?.[1];
 }

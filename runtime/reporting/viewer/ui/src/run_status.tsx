@@ -26,11 +26,7 @@ export function RunStatus({ ended }: Pick<Run, "ended">) {
               <li>{warning}</li>
             ))}
           </ul>
-          <button
-            type="button"
-            ref={(button) => button?.focus()}
-            onClick={close}
-          >
+          <button type="button" autofocus onClick={close}>
             Close
           </button>
         </Dialog>

@@ -1,5 +1,6 @@
 import { changeSpeed } from "./toolbars";
 import { togglePin } from "./event_card";
+import { openForkDialog } from "./fork";
 import { toggleTheme } from "./theme";
 import { toggleFollow } from "./progress_poller";
 import type { Player } from "./player";
@@ -17,8 +18,8 @@ export function installShortcuts(
 ): void {
   // Moves up or down the timeline's lanes, and wraps around at the ends.
   const moveSelection = (delta: number) => {
-    const { node: selected, run } = store.state;
-    const order = laneOrder(run);
+    const { node: selected } = store.state;
+    const order = laneOrder(store.state);
     const lane =
       selected === null ? Math.min(delta, 0) : order.indexOf(selected) + delta;
     store.set({ node: order.at(lane % order.length) ?? null });
@@ -40,7 +41,7 @@ export function installShortcuts(
     ArrowDown: () => moveSelection(1),
     ArrowUp: () => moveSelection(-1),
     w: () => void cursor.why(),
-    f: () => store.set({ forking: store.state.capabilities.fork }),
+    f: () => openForkDialog(store),
     b: () => store.set({ breakdown: !store.state.breakdown }),
     c: () => store.set({ expanded: !store.state.expanded }),
     p: () => togglePin(store),
@@ -69,6 +70,11 @@ export function installShortcuts(
       target.closest("input, select, textarea")
     )
       return;
+    // The fork dialog describes the current event, so nothing may move.
+    if (store.state.forking) {
+      if (e.key === "Escape") store.set({ forking: false });
+      return;
+    }
     // Space activates a focused button.
     if (e.key === " " && target.closest("button")) return;
     const action = actions[e.key];

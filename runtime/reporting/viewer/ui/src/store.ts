@@ -1,10 +1,12 @@
 import {
   LoadState,
   type Capabilities,
+  type Cohort,
   type RunState,
   type Recording,
   type Run,
 } from "./api";
+import { isFederated } from "./roles";
 
 export type TimeWindow = [from: number, to: number];
 
@@ -45,9 +47,18 @@ export interface State {
   edges: "bytes" | "latency";
   /** Whether adjacent nodes are collapsed into groups. */
   grouped: boolean;
+  /** Whether the population view replaces the graph. */
+  population: boolean;
+  /** In that view, the clients at the playhead; null until they have loaded. */
+  cohort: Cohort | null;
+  /** Counts the user's debugger commands, each of which may switch `exact`. */
+  commands: number;
+  /** False while a live run's server does not answer. */
+  connected: boolean;
   /** The baseline for parameter comparisons. */
   pinned: { recording: number; event: number } | null;
-  /** The state of all nodes at the playhead; null until it has loaded. */
+  /** The state of the nodes at the playhead; null until it has loaded. In the
+   * population view, it has only the selected node. */
   moment: RunState | null;
   /** Whether the timeline draws messages. */
   arrows: boolean;
@@ -95,11 +106,12 @@ export function initialView(run: Run): Pick<State, "window" | "speed"> {
 
 /** Returns the metrics to plot initially: the loss, and the test result or, if
  * the run diverged, the gradient norm. */
-export function defaultMetrics({ metrics, ended, nodes }: Run): string[] {
+export function defaultMetrics(run: Run): string[] {
+  const { metrics, ended } = run;
   const diverged = ended?.status === "diverged";
   // A federated client's loss per step jumps at the start of each round, so
   // prefer "train_loss", which has one value per evaluation.
-  const byRound = nodes[0]?.role === "client" && !diverged;
+  const byRound = isFederated(run) && !diverged;
   const first = (...names: string[]) =>
     names.find((name) => metrics.includes(name)) ?? [];
   const known = [

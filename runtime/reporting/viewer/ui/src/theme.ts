@@ -1,4 +1,4 @@
-import { Activity, type Run } from "./api";
+import { Activity, clientStates, type ClientState, type Run } from "./api";
 import { loadPreference, savePreference } from "./preferences";
 
 // The light and dark themes. Canvases cannot use style sheets, so this module
@@ -14,6 +14,8 @@ export interface Theme {
   accent: string;
   /** By `Activity`. */
   activities: string[];
+  /** Parallel to `clientStates`. */
+  clients: string[];
   kinds: string[];
   /** The colors of the lines in a chart. */
   series: string[];
@@ -52,6 +54,10 @@ export function activityColor(activity: Activity): string {
   return currentTheme().activities[activity] ?? "";
 }
 
+export function clientColor(state: ClientState): string {
+  return currentTheme().clients[clientStates.indexOf(state)] ?? "";
+}
+
 let cachedTheme: Theme | undefined;
 const listeners: (() => void)[] = [];
 
@@ -67,6 +73,7 @@ function readTheme(): Theme {
     background: value("background"),
     accent: value("accent"),
     activities: activities.map((activity) => value(Activity[activity])),
+    clients: clientStates.map(value),
     kinds: [1, 2, 3, 4, 5, 6].map((i) => value(`kind-${i}`)),
     series: [1, 2, 3, 4, 5, 6, 7, 8].map((i) => value(`series-${i}`)),
     font: style.fontFamily,

@@ -8,8 +8,10 @@ import {
   type Lanes,
   type TrafficEvent,
   type Traffic,
+  type Turn,
 } from "./api";
 import { CanvasLayer } from "./canvas_layer";
+import { describeTurn, drawTurns, withoutWork } from "./cohort_lanes";
 import {
   drawBars,
   drawChain,
@@ -48,7 +50,7 @@ export class Timeline {
   #spacer: HTMLElement;
   /** The node of each lane, and its inverse. */
   #order: number[] = [];
-  #laneOf: number[] = [];
+  #laneOf = new Map<number, number>();
 
   constructor(
     private readonly container: HTMLElement,
@@ -61,7 +63,7 @@ export class Timeline {
     const scheduleDraw = store.redraw(
       [
         ...["run", "revision", "event", "time", "window", "node"],
-        ...["chain", "hover", "arrows"],
+        ...["chain", "hover", "arrows", "cohort", "population"],
       ] as (keyof State)[],
       () => this.#draw(),
     );
@@ -88,13 +90,18 @@ export class Timeline {
       cursor.onError,
     );
     store.subscribe((changed) => {
-      if (changed.has("run") || changed.has("revision")) this.#updateLanes();
+      const keys = ["run", "revision", "population", "cohort"] as const;
+      const hasNewLanes =
+        (keys.some((key) => changed.has(key)) ||
+          (changed.has("node") && store.state.population)) &&
+        this.#updateLanes();
       if (changed.has("run")) {
         this.#lanes = null;
         this.#traffic = null;
         this.container.scrollTop = 0;
       }
       if (
+        hasNewLanes ||
         changed.has("window") ||
         changed.has("run") ||
         changed.has("revision")
@@ -111,7 +118,7 @@ export class Timeline {
   #scrollToSelection(): void {
     const { node } = this.store.state;
     if (node === null) return;
-    const top = (this.#laneOf[node] ?? 0) * this.#laneHeight;
+    const top = (this.#laneOf.get(node) ?? 0) * this.#laneHeight;
     const available = this.#layer.height - rulerHeight - this.#laneHeight;
     if (
       top < this.container.scrollTop ||
@@ -120,14 +127,23 @@ export class Timeline {
       this.container.scrollTop = top - available / 2;
   }
 
-  #updateLanes(): void {
-    this.#order = laneOrder(this.store.state.run);
-    for (const [lane, node] of this.#order.entries()) this.#laneOf[node] = lane;
+  /** Returns whether the lanes have changed. */
+  #updateLanes(): boolean {
+    const order = laneOrder(this.store.state);
+    if (order.join() === this.#order.join()) return false;
+    this.#order = order;
+    this.#laneOf = new Map(order.map((node, lane) => [node, lane]));
     this.container.style.setProperty("--lanes", String(this.#count));
+    return true;
+  }
+
+  get #turns(): Turn[] {
+    const { population, cohort } = this.store.state;
+    return population ? (cohort?.turns ?? []) : [];
   }
 
   get #count(): number {
-    return this.store.state.run.nodes.length;
+    return this.#order.length;
   }
 
   get #laneHeight(): number {
@@ -183,7 +199,7 @@ export class Timeline {
   }
 
   #y(node: number): number {
-    const lane = this.#laneOf[node] ?? -1;
+    const lane = this.#laneOf.get(node) ?? Number.NaN;
     return rulerHeight + (lane - this.#first + 0.5) * this.#laneHeight;
   }
 
@@ -210,13 +226,15 @@ export class Timeline {
     const geometry = this.#geometry();
     const { state } = this.store;
     drawRuler(ctx, geometry, state);
-    if (this.#lanes) drawBars(ctx, geometry, this.#lanes);
+    const lanes = this.#lanes && withoutWork(this.#lanes, this.#turns);
+    if (lanes) drawBars(ctx, geometry, lanes);
+    drawTurns(ctx, geometry, this.#turns, run.end);
     if (this.#traffic) drawTraffic(ctx, geometry, this.#traffic, state);
-    if (this.#lanes) drawWaitLabels(ctx, geometry, this.#lanes, run);
+    if (lanes) drawWaitLabels(ctx, geometry, lanes, run);
     drawChain(ctx, geometry, state);
     const bottom = Math.min(
       height,
-      rulerHeight + this.#laneHeight * run.nodes.length,
+      rulerHeight + this.#laneHeight * this.#count,
     );
     const fork = recordings[recording]?.fork;
     ctx.setLineDash([4, 3]);
@@ -354,6 +372,10 @@ export class Timeline {
     }
     const node = this.#nodeAt(y);
     const time = this.#time(x);
+    for (const turn of this.#turns) {
+      const text = turn.node === node && describeTurn(turn, time, run.end);
+      if (text) return `${nodeName(run, node)}: ${text}`;
+    }
     const lane = this.#lanes?.lanes.find(
       (candidate) => candidate.node === node,
     );

@@ -7,15 +7,11 @@ import { useStore } from "./hooks";
 import { range } from "./value_scale";
 import { toggleTheme, messageColorIndex } from "./theme";
 import type { Player } from "./player";
+import { RecordingMenu } from "./recording_menu";
+import { isFederated } from "./roles";
 import { RunStatus } from "./run_status";
 import type { Store } from "./store";
-import {
-  recordingName,
-  formatNumber,
-  describeRun,
-  formatTime,
-  humanize,
-} from "./format";
+import { formatNumber, describeRun, formatTime, humanize } from "./format";
 import type { Cursor } from "./cursor";
 
 /** Returns the header's status message, which may be empty. */
@@ -31,18 +27,18 @@ function statusText(run: Run): string {
 
 export function Header({
   store,
+  cursor,
   open,
   tour,
 }: {
   store: Store;
+  cursor: Cursor;
   open: (recording: number) => void;
   /** Starts the tour; null hides the button. */
   tour: (() => void) | null;
 }) {
   const {
     run,
-    recordings,
-    recording,
     error,
     tour: step,
   } = useStore(
@@ -58,21 +54,7 @@ export function Header({
   const status = error || statusText(run);
   return (
     <header>
-      {recordings.length > 1 ? (
-        <select
-          aria-label="Recording"
-          value={recording}
-          onChange={(e) => open(Number(e.currentTarget.value))}
-        >
-          {recordings.map((entry, i) => (
-            <option value={i} title={entry.file}>
-              {recordingName(recordings, i)}
-            </option>
-          ))}
-        </select>
-      ) : (
-        <h1 title={run.file}>{run.name}</h1>
-      )}
+      <RecordingMenu {...{ store, cursor, open }} />
       <p class="muted">{describeRun(run)}</p>
       {run.scenario.target_note && (
         <p class="muted" title={run.scenario.target_note}>
@@ -139,13 +121,14 @@ export function PlaybackControls({
   cursor: Cursor;
   player: Player;
 }) {
-  const { playing, speed, run, following } = useStore(
+  const { playing, speed, run, following, connected } = useStore(
     store,
     "playing",
     "speed",
     "run",
     "revision",
     "following",
+    "connected",
   );
   const button = (
     label: string,
@@ -190,7 +173,7 @@ export function PlaybackControls({
         {button("Faster (.)", "+", () => changeSpeed(store, 1))}
       </span>
       <span class="space" />
-      {run.state === LoadState.growing && (
+      {run.state === LoadState.growing && connected && (
         <button
           type="button"
           class="live"
@@ -218,6 +201,8 @@ function Clock({ store }: { store: Store }) {
 
 /** Larger graphs get a search field and a grouping option. */
 const largeGraphNodes = 16;
+/** Larger federated runs have only the population view. */
+const maxGraphNodes = 5000;
 
 /** The activities in the legend, with their tooltips. */
 const activityNotes = {
@@ -228,11 +213,13 @@ const activityNotes = {
   timer: "Waiting for a timer, such as the timeout for a lost message",
   idle: "Not started, finished, or not sampled for a round",
   down: "Crashed or stopped",
+  offline: "Offline according to the availability trace",
 };
 
-/** The graph's legend and display options. */
+/** The graph's legend and display options, and the choice between the graph and
+ * the population view. */
 export function Legend({ store }: { store: Store }) {
-  const { colorMetric, run, moment, edges, grouped } = useStore(
+  const { colorMetric, run, moment, edges, grouped, population } = useStore(
     store,
     "colorMetric",
     "run",
@@ -240,6 +227,7 @@ export function Legend({ store }: { store: Store }) {
     "moment",
     "edges",
     "grouped",
+    "population",
   );
   const [low, high] = range(moment?.values ?? []);
   const kinds = run.kinds
@@ -250,8 +238,39 @@ export function Legend({ store }: { store: Store }) {
     const node = run.nodes.findIndex((candidate) => candidate.id === id);
     if (node >= 0) store.set({ node });
   };
+  const viewMenu = isFederated(run) && run.nodes.length <= maxGraphNodes && (
+    <select
+      aria-label="View"
+      value={String(population)}
+      onChange={(e) =>
+        store.set({ population: e.currentTarget.value === "true" })
+      }
+    >
+      <option value="false">graph</option>
+      <option value="true">population</option>
+    </select>
+  );
+  const searchField = run.nodes.length > largeGraphNodes && (
+    <input
+      type="number"
+      aria-label="Find a node"
+      placeholder="find node"
+      onInput={(e) => find(e.currentTarget.valueAsNumber)}
+    />
+  );
+  const notes = Object.entries(activityNotes).filter(
+    ([activity]) => activity !== "offline" || isFederated(run),
+  );
+  if (population)
+    return (
+      <div class="legend">
+        {viewMenu}
+        {searchField}
+      </div>
+    );
   return (
     <div class="legend">
+      {viewMenu}
       <select
         aria-label="Node color"
         value={colorMetric}
@@ -268,7 +287,7 @@ export function Legend({ store }: { store: Store }) {
           <i class="ramp" /> {Number.isFinite(high) ? formatNumber(high) : ""}
         </span>
       ) : (
-        Object.entries(activityNotes).map(([activity, note]) => (
+        notes.map(([activity, note]) => (
           <span title={note}>
             <i class={activity} /> {activity}
           </span>
@@ -299,14 +318,7 @@ export function Legend({ store }: { store: Store }) {
           group nodes
         </label>
       )}
-      {run.nodes.length > largeGraphNodes && (
-        <input
-          type="number"
-          aria-label="Find a node"
-          placeholder="find node"
-          onInput={(e) => find(e.currentTarget.valueAsNumber)}
-        />
-      )}
+      {searchField}
     </div>
   );
 }
