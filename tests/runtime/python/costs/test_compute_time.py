@@ -264,6 +264,15 @@ def test_outputs_name_the_assumption(box):
         assert not read_metrics(box.path / "out").assumes_step_time
 
 
+def test_a_step_time_that_the_user_sets_is_no_assumption(box):
+    from caps_runtime.report.data import read_metrics
+
+    run(box, "compute.step_time=10ms")
+    box.command("fork", "out", "--at", "5", "--out", "fork", "--quiet")
+    for folder in "out", "fork":
+        assert not read_metrics(box.path / folder).assumes_step_time
+
+
 def test_compare_by_protocol_and_bandwidth(box):
     output = box.command(
         "compare",

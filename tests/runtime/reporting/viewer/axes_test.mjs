@@ -18,9 +18,17 @@ const { characterWidth, needsLog, timeTicks, valueScale } = await import(
 
 const labels = (ticks) => ticks.map((x) => x.label).join(", ");
 
-test("time labels are exact, share a unit and do not overlap", () => {
+test("time labels are exact and do not overlap", () => {
   assert.equal(labels(timeTicks(0, 2e9, 400)), "0, 0.5 s, 1.0 s, 1.5 s, 2.0 s");
-  const units = { ns: 1, µs: 1e3, ms: 1e6, s: 1e9 };
+  assert.equal(
+    labels(timeTicks(0, 14 * 3600e9, 400)),
+    "0, 2 h, 4 h, 6 h, 8 h, 10 h, 12 h, 14 h",
+  );
+  assert.equal(
+    labels(timeTicks(3500e9, 4300e9, 400)),
+    "1 h, 1 h 5 min, 1 h 10 min",
+  );
+  const units = { ns: 1, µs: 1e3, ms: 1e6, s: 1e9, min: 60e9, h: 3600e9 };
   for (const from of [0, 999, 987_654_321, 86_400e9])
     for (let span = 1000; span < 1e15; span *= 1.37)
       for (const width of [240, 500, 1400]) {
@@ -30,13 +38,16 @@ test("time labels are exact, share a unit and do not overlap", () => {
         const seen = new Set();
         ticks.forEach(({ value, label }, i) => {
           if (value === 0) return;
-          const [number, unit] = label.split(" ");
-          seen.add(unit);
-          assert.equal(Math.round(number * units[unit]), value, context);
+          let sum = 0;
+          for (const [, number, unit] of label.matchAll(/(\S+) (\S+)/g)) {
+            seen.add(unit);
+            sum += Math.round(number * units[unit]);
+          }
+          assert.equal(sum, value, context);
           const gap = ((value - ticks[i - 1]?.value) / span) * width;
           assert.ok(!(gap < label.length * characterWidth), context);
         });
-        assert.ok(seen.size <= 1, context);
+        assert.ok(seen.size <= 1 || from + span > 120e9, context);
       }
 });
 

@@ -8,7 +8,7 @@ import { chromium } from "playwright-core";
 export const [program, browserPath, sourceDir, ...rest] = process.argv.slice(2);
 export const folder = dirname(fileURLToPath(import.meta.url));
 
-function runArguments(name, scenario, settings) {
+export function runArguments(name, scenario, settings) {
   const set = settings.flatMap((x) => ["--set", x]);
   const out = join(folder, "runs", name);
   mkdirSync(dirname(out), { recursive: true });
@@ -58,7 +58,7 @@ export async function killedRecording(name, scenario, settings) {
 }
 
 /** Starts the viewer; returns its URL and a function that stops it. */
-export const view = (recordings) => serve(["viewer", ...recordings], 1);
+export const view = (args) => serve(["viewer", ...args], 1);
 
 /** Starts a run with a live viewer. */
 export const live = (name, scenario, settings) =>

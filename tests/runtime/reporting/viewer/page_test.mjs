@@ -5,23 +5,42 @@ import {
   closeSync,
   copyFileSync,
   existsSync,
-  mkdirSync,
   openSync,
   readFileSync,
   writeSync,
   writeFileSync,
 } from "node:fs";
+import { DatabaseSync } from "node:sqlite";
 import {
   killedRecording,
   folder,
-  launch,
   live,
   program,
   recording,
   view,
 } from "./browser.mjs";
+import {
+  ask,
+  axisLabels,
+  box,
+  browser,
+  canvasTexts,
+  failures,
+  finish,
+  longTest,
+  open as openPage,
+  replay,
+  search,
+  smallTestSet,
+  stragglerRecording,
+  test,
+  urlState,
+  waitForSeek,
+  waitForText,
+  waitForUrlState,
+  watchTexts,
+} from "./harness.mjs";
 
-const smallTestSet = "evaluation.test_samples=200";
 const small = ["training.epochs=2", "data.samples_per_node=960", smallTestSet];
 const ring = recording("ring3", "ideal_ring", small);
 const servers = recording("async", "protocols/async_sgd", [
@@ -33,111 +52,9 @@ const killed = await killedRecording("cut", "ideal_ring", [
   "data.samples_per_node=64",
   smallTestSet,
 ]);
-mkdirSync(`${folder}/screenshots`, { recursive: true });
 
 const server = await view([ring, servers, killed]);
-const browser = await launch();
-const failures = [];
-let passed = 0;
-
-/** Waits for the reply to the next `goto`. Until then, the page ignores keys
- * and buttons that navigate. */
-const waitForSeek = (page) =>
-  page.waitForEvent("requestfinished", {
-    predicate: (x) => (x.postData() ?? "").includes('"goto '),
-    timeout: 60_000,
-  });
-
-async function open(
-  urlState = "#event=0",
-  { from = server, toured = true, prepare, ...options } = {},
-) {
-  const context = await browser.newContext({
-    viewport: { width: 1280, height: 800 },
-    ...options,
-  });
-  if (toured)
-    await context.addCookies([
-      { name: "caps_toured", value: "yes", domain: "127.0.0.1", path: "/" },
-    ]);
-  const page = await context.newPage();
-  page.setDefaultTimeout(20_000);
-  // The browser logs rejected conditions as HTTP 400 errors.
-  page.on(
-    "console",
-    (x) =>
-      x.type() === "error" &&
-      !x.text().includes("status of 400") &&
-      failures.push(x.text()),
-  );
-  page.on("pageerror", (x) => failures.push(String(x)));
-  page.on(
-    "request",
-    (x) =>
-      /^(http:\/\/127\.0\.0\.1:|data:|blob:)/.test(x.url()) ||
-      failures.push(`external request: ${x.url()}`),
-  );
-  if (prepare) await page.addInitScript(prepare);
-  await Promise.all([
-    urlState.includes("event=") && waitForSeek(page),
-    page.goto(from.address + urlState),
-  ]);
-  await page.waitForSelector(".timeline canvas");
-  return page;
-}
-
-async function test(name, body) {
-  try {
-    await body();
-    ++passed;
-    console.log(`ok: ${name}`);
-  } catch (error) {
-    failures.push(`${name}: ${error.stack}`);
-    console.log(`failed: ${name}`);
-  }
-}
-
-/** A test that runs only if CAPS_LONG_TESTS is set. */
-const longTest = process.env.CAPS_LONG_TESTS ? test : () => {};
-
-/** Runs debugger commands in the CLI and returns the last result. */
-const replay = (file, ...lines) =>
-  JSON.parse(
-    execFileSync(program, [
-      "replay",
-      file,
-      "--json",
-      ...lines.flatMap((x) => ["--command", x]),
-    ])
-      .toString()
-      .trim()
-      .split("\n")
-      .at(-1),
-  );
-
-const waitForText = (page, text) =>
-  page.waitForSelector(`aside :text("${text}")`);
-const urlState = (page) =>
-  page.evaluate(() =>
-    Object.fromEntries(new URLSearchParams(location.hash.slice(1))),
-  );
-/** Waits until a parameter of the URL fragment has the given value. */
-const waitForUrlState = (page, name, value) =>
-  page.waitForFunction(
-    ([key, x]) => new URLSearchParams(location.hash.slice(1)).get(key) === x,
-    [name, String(value)],
-  );
-const box = async (page, selector) => page.locator(selector).boundingBox();
-
-const search = async (page, line) => {
-  await page.fill("#prompt", line);
-  await page.keyboard.press("Enter");
-};
-const axisLabels = async (page, metric, axis) => {
-  const labels = page.locator(`.chart[aria-label="${metric}"] .${axis} text`);
-  await labels.first().waitFor();
-  return labels.allTextContents();
-};
+const open = (link, options) => openPage(link, { from: server, ...options });
 
 await test("opens paused, and a search finds the first match", async () => {
   const page = await open("#recording=1");
@@ -338,42 +255,6 @@ function watchDots() {
   };
 }
 
-/** Keeps the position of each text in the last frame of each canvas. */
-function watchTexts() {
-  const context = CanvasRenderingContext2D.prototype;
-  const { clearRect, fillText } = context;
-  context.clearRect = function (...args) {
-    this.canvas.texts = {};
-    clearRect.apply(this, args);
-  };
-  context.fillText = function (text, x, y, ...args) {
-    this.canvas.texts[text] = { x, y };
-    fillText.call(this, text, x, y, ...args);
-  };
-}
-
-/** Returns the result of `watchTexts` once a canvas shows `text`. */
-async function canvasTexts(page, selector, text) {
-  const found = await page.waitForFunction(
-    ([canvas, x]) => {
-      const { texts } = document.querySelector(canvas);
-      return texts?.[x] && texts;
-    },
-    [selector, text],
-  );
-  return found.jsonValue();
-}
-
-async function ask({ address }, endpoint, parameters) {
-  const { origin, searchParams } = new URL(address);
-  const response = await fetch(`${origin}/api/1/${endpoint}`, {
-    method: "POST",
-    headers: { authorization: `Bearer ${searchParams.get("token")}` },
-    body: JSON.stringify(parameters),
-  });
-  return response.json();
-}
-
 await test("draws a hierarchy, with its server and straggler in view", async () => {
   const from = await view([
     recording("hierarchy", "protocols/hierarchical_fedavg", [
@@ -439,6 +320,7 @@ await test("groups many clients around their server", async () => {
     ]),
   ]);
   const page = await open("#event=0", { from, prepare: watchTexts });
+  await page.selectOption('[aria-label="View"]', "graph");
   await canvasTexts(page, ".graph .front", "9"); // the size of a group
   // The metrics of 300 edges do not displace the others.
   await axisLabels(page, "test_acc", "y-axis");
@@ -665,6 +547,75 @@ await test("re-executes the run for exact states", async () => {
   await page.context().close();
 });
 
+await test("dates old predictions, and both tabs follow exact", async () => {
+  const from = await view([ring]);
+  const page = await open("#event=200&node=0", { from });
+  const { sequence } = replay(ring, "goto 200", "show 0 weights");
+  const notice = page.locator(`:text("the snapshot at event ${sequence}.")`);
+  for (const tab of ["Parameters", "Predictions"]) {
+    await page.click(`[role=tab]:text("${tab}")`);
+    await notice.waitFor();
+    await search(page, "exact on");
+    await notice.waitFor({ state: "detached" });
+    await search(page, "exact off");
+    await notice.waitFor();
+  }
+  await page.click(':text("Re-execute")');
+  await notice.waitFor({ state: "detached" });
+  await page.waitForSelector(".samples li");
+  await page.context().close();
+  await from.end();
+});
+
+await test("counts the traffic of links up to the playhead", async () => {
+  const page = await open("#event=1&node=0");
+  await page.click('[role=tab]:text("Links")');
+  const shows = (count) =>
+    page.waitForSelector(
+      `tr:has-text("to 1") td:nth-child(2):text-is("${count}")`,
+    );
+  await shows(0);
+  await search(page, "goto 100");
+  const database = new DatabaseSync(ring, { readOnly: true });
+  const { count } = database
+    .prepare(
+      "SELECT count(*) AS count FROM event WHERE source = 0 AND destination = 1 AND sequence <= 100",
+    )
+    .get();
+  database.close();
+  assert.ok(count > 0);
+  await shows(count);
+  // Only peers have a mean.
+  const offers = page.locator(
+    'option[value="mean"], option[value="mean_distance"]',
+  );
+  await page.click('[role=tab]:text("Parameters")');
+  await page.waitForSelector('option[value="mean"]', { state: "attached" });
+  await page.selectOption('[aria-label="Recording"]', "1");
+  await waitForText(page, "Worker 0");
+  await offers.first().waitFor({ state: "detached" });
+  await page.context().close();
+});
+
+await longTest(
+  "shows a pipeline's joined model, and each node's part",
+  async () => {
+    const short = ["training.steps=4", "evaluation.every=2 steps"];
+    const from = await view([
+      recording("gpipe", "examples/parts/pipeline", short),
+    ]);
+    const page = await open("#event=0&node=2&metric=test_loss", { from });
+    await page.waitForSelector('.series :text("joined model")');
+    assert.equal(await page.locator(".plot .line").count(), 1);
+    await page.waitForSelector("td.number");
+    for (const name of await page.locator("aside td .link").allTextContents())
+      assert.match(name, /^2\./);
+    await page.screenshot({ path: `${folder}/screenshots/pipeline.png` });
+    await page.context().close();
+    await from.end();
+  },
+);
+
 await test("forks a run and links to the first difference", async () => {
   const page = await open("#event=300&node=0");
   await waitForText(page, "event 300 of");
@@ -689,17 +640,6 @@ await test("forks a run and links to the first difference", async () => {
   );
   await page.context().close();
 });
-
-/** Six asynchronous peers, of which node 2 is five times slower. */
-function stragglerRecording(name, settings = []) {
-  return recording(name, "ideal_ring", [
-    ...["nodes.count=6", "node=[{id=2, slowdown=5}]", "link.latency=20ms"],
-    ...["protocol.name=pdmm_sgd", "communication.mode=async", smallTestSet],
-    ...['model={name="logistic"}', "training.duration=1s", "optimizer.lr=0.01"],
-    'data={name="synthetic", samples_per_node=640}',
-    ...settings,
-  ]);
-}
 
 await test("tells latency from waiting, and labels every node", async () => {
   const file = stragglerRecording("straggler");
@@ -975,7 +915,7 @@ await test("exports curves as CSV and SVG", async () => {
   const page = await open();
   await page.waitForSelector(".plot svg");
   for (const [name, begin] of [
-    ["CSV", "seconds,node 0,"],
+    ["CSV", "seconds,ring3: node 0,"],
     ["SVG", "<svg "],
   ]) {
     const file = page.waitForEvent("download");
@@ -1166,10 +1106,9 @@ await test("reports a corrupt recording", async () => {
   }
 });
 
-await browser.close();
 const code = await server.end();
 if (code !== 0)
   failures.push(`the viewer exited on SIGINT with ${code}: ${server.stderr()}`);
-for (const x of failures) console.log(x);
-console.log(`${passed} passed, ${failures.length} failed`);
-process.exit(failures.length === 0 ? 0 : 1);
+for (const area of ["population", "fork", "live", "report"])
+  await import(`./${area}_tests.mjs`);
+await finish();

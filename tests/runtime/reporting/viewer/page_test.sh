@@ -4,8 +4,9 @@
 #   page_test.sh PROGRAM FOLDER [SCRIPT [ARGUMENTS]]
 #
 # PROGRAM is caps_runtime, FOLDER a directory for npm packages, screenshots and
-# recordings. SCRIPT runs in place of page_test.mjs. Exit code 77: a tool is
-# missing, and all checks that could run have passed.
+# recordings. SCRIPT runs in place of page_test.mjs, whose argument is a pattern
+# that selects tests by name. Exit code 77: a tool is missing, and all checks
+# that could run have passed.
 set -euo pipefail
 
 here=$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")

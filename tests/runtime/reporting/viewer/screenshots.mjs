@@ -22,10 +22,15 @@ const hierarchy = recording("slow client", "protocols/hierarchical_fedavg", [
   ...["protocol.site_rounds=2", "protocol.local_steps=5", "evaluation.every=1"],
   ...["link.latency=10ms", "node=[{id=7, slowdown=2}]"],
 ]);
+const phones = recording("day", "studies/cross_device/phones", [
+  "protocol.deadline=8min",
+  "optimizer.lr=0.1",
+]);
 const browser = await launch();
 for (const [name, runs, link, colorScheme, key] of [
   ["hierarchy", [hierarchy], "#event=1380&node=20", "light", ""],
   ["ring3", [fork], "#event=1815&node=1", "light", ""],
+  ["population", [phones], "#event=9000&from=0&to=1", "light", ""],
   ["async", [servers], "#event=300&metric=loss&metric=staleness", "dark", "w"],
 ]) {
   const server = await view(runs);
