@@ -6,6 +6,7 @@
 #include "messages/base/parse_number.hpp"
 #include "runtime/cluster/transport/async_io.hpp"
 
+#include <boost/algorithm/string/case_conv.hpp>
 #include <boost/asio/ip/host_name.hpp>
 
 #include <fmt/format.h>
@@ -35,6 +36,22 @@ tcp::resolver::results_type resolve(const endpoint& address,
     throw error(fmt::format("{}: cannot resolve host ({})", address.text(),
                             problem.message()));
   return result;
+}
+
+/// Returns the address to listen on for a resolved `host`. Debian maps a
+/// machine's own name to 127.0.1.1, while other machines resolve that name to
+/// an address that is unknown here. Such a name stands for all interfaces.
+tcp::endpoint listening_address(const std::string& host,
+                                tcp::endpoint address) {
+  boost::system::error_code is_name;
+  asio::ip::make_address(host, is_name);
+  auto name = boost::to_lower_copy(host);
+  auto means_loopback
+    = !is_name || name.contains("localhost") || name.contains("loopback")
+      || name.find_first_not_of("0123456789.") == name.npos; // such as "127.1"
+  if (!address.address().is_loopback() || means_loopback)
+    return address;
+  return {address.protocol(), address.port()};
 }
 
 } // namespace
@@ -71,7 +88,8 @@ int listen_on(const endpoint& address) {
   for (const auto& entry : resolve(address, tcp::resolver::passive)) {
     try {
       asio::io_context io;
-      tcp::acceptor acceptor{io, entry.endpoint()};
+      tcp::acceptor acceptor{io,
+                             listening_address(address.host, entry.endpoint())};
       acceptor.non_blocking(true);
       ::fcntl(acceptor.native_handle(), F_SETFD, FD_CLOEXEC);
       return acceptor.release();

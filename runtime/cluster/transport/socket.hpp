@@ -25,7 +25,8 @@ endpoint parse_endpoint(const std::string& text, const std::string& description,
                         uint16_t port = 0);
 
 /// Returns a non-blocking listening socket, which the caller must close. Port 0
-/// selects a free port.
+/// selects a free port. If a name other than localhost resolves to a loopback
+/// address, the socket listens on all interfaces.
 /// @throws error if the address cannot be resolved or bound
 int listen_on(const endpoint& address);
 
