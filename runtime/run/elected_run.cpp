@@ -71,6 +71,8 @@ void await_election(leader_election& election, bool quiet) {
     try {
       if (election.campaign())
         return;
+    } catch (const etcd_access_error&) {
+      throw;
     } catch (const etcd_error& e) {
       state = fmt::format("warning: {}", e.what());
     }

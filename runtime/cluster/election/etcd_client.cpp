@@ -108,6 +108,15 @@ nlohmann::json call_member(const endpoint& member, asio::ssl::context* tls,
       && !result.contains("error"))
     return result;
   const auto& text = response.body();
+  // The HTTP status is often 400, so only etcd's words name this cause.
+  for (auto words :
+       {"user name is empty", "permission denied", "CommonName of client"})
+    if (text.contains(words))
+      throw etcd_access_error(fmt::format(
+        "--rendezvous: etcd at {} has authentication enabled ({}), and logging "
+        "in as a user is not supported; use an etcd without `auth enable`, and "
+        "restrict access with client certificates",
+        member.text(), words));
   throw error(fmt::format("HTTP status {}: {:.200}", response.result_int(),
                           text.substr(0, text.find('\n'))));
 }
@@ -164,6 +173,8 @@ nlohmann::json etcd_client::call(const std::string& method,
         = call_member(members_[i], tls_.get(), method, request.dump());
       preferred_ = i;
       return result;
+    } catch (const etcd_access_error&) {
+      throw; // all members have the same users
     } catch (const std::runtime_error& e) {
       failures.push_back(fmt::format("{}: {}", members_[i].text(), e.what()));
     }

@@ -21,8 +21,16 @@ namespace caps {
 /// effect.
 class etcd_error : public error {
 public:
-  explicit etcd_error(const std::string& message)
-    : error(message, exit_code::lost) {}
+  explicit etcd_error(const std::string& message,
+                      exit_code code = exit_code::lost)
+    : error(message, code) {}
+};
+
+/// etcd is available, but demands a user's password. Waiting does not help.
+class etcd_access_error : public etcd_error {
+public:
+  explicit etcd_access_error(const std::string& message)
+    : etcd_error(message, exit_code::bad_input) {}
 };
 
 /// The connection to etcd that the election of a head uses (`--rendezvous`).

@@ -17,9 +17,16 @@ constexpr std::chrono::milliseconds leader_poll_interval{500};
 
 } // namespace
 
-leader_watch::leader_watch(const etcd_url& url)
-  : election_(url),
-    thread_([this](const std::stop_token& stop) { follow(stop); }) {}
+leader_watch::leader_watch(const etcd_url& url) : election_(url) {
+  try {
+    refresh();
+  } catch (const etcd_access_error&) {
+    throw;
+  } catch (const std::exception&) {
+    // `follow` tries again, and reports the problem.
+  }
+  thread_ = std::jthread{[this](const std::stop_token& stop) { follow(stop); }};
+}
 
 election_status leader_watch::status() const {
   std::lock_guard lock{mutex_};

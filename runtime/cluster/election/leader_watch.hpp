@@ -27,6 +27,7 @@ struct election_status {
 class leader_watch {
 public:
   /// @throws input_error if a certificate or key cannot be loaded
+  /// @throws etcd_access_error
   explicit leader_watch(const etcd_url& url);
 
   election_status status() const;
