@@ -4,22 +4,28 @@
 #include "runtime/os/directory_lock.hpp"
 
 #include "messages/base/errors.hpp"
+#include "messages/base/printable.hpp"
 #include "messages/base/safe_paths.hpp"
 #include "runtime/os/program_exit.hpp"
+#include "runtime/os/this_process.hpp"
 
 #include <fmt/format.h>
 
+#include <array>
 #include <cerrno>
 #include <chrono>
 #include <cstring>
 #include <map>
 #include <mutex>
+#include <sstream>
 #include <string>
 #include <system_error>
 #include <thread>
 
 #include <fcntl.h>
 #include <sys/stat.h>
+#include <sys/utsname.h>
+#include <unistd.h>
 
 namespace caps {
 
@@ -94,6 +100,19 @@ bool lock_file_exists(const std::filesystem::path& folder) {
   return ::lstat((folder / directory_lock::file_name).c_str(), &status) == 0;
 }
 
+/// Replaces the content of a lock file by the boot ID and name of this machine.
+/// On a full disk, the file stays empty, and the machine unknown.
+void name_this_machine(const unique_fd& file, const struct stat& status) {
+  // A hard link would lead to somebody else's file.
+  if (utsname names{}; S_ISREG(status.st_mode) && status.st_nlink == 1
+                       && ::ftruncate(file.get(), 0) == 0
+                       && ::uname(&names) == 0 && !boot_id().empty()) {
+    auto text = fmt::format("{} {}\n", boot_id(), names.nodename);
+    if (::write(file.get(), text.data(), text.size()) > 0)
+      ::fdatasync(file.get()); // so that other machines can read it at once
+  }
+}
+
 } // namespace
 
 directory_lock::directory_lock(const std::filesystem::path& folder) {
@@ -130,6 +149,7 @@ directory_lock::directory_lock(const std::filesystem::path& folder) {
   }
   auto& held = open_lock_files[path_] = {folder, {}};
   ::fstat(file_.get(), &held.file);
+  name_this_machine(file_, held.file);
   set_write_guard(exit_if_lock_is_lost);
 }
 
@@ -160,6 +180,29 @@ void throw_if_locked(const std::filesystem::path& folder) {
   if (!lock_file_exists(folder))
     return;
   directory_lock probe{folder};
+}
+
+std::optional<std::string>
+remote_lock_holder(const std::filesystem::path& folder) {
+  std::error_code missing;
+  auto path = std::filesystem::canonical(folder / ".", missing)
+              / directory_lock::file_name;
+  std::lock_guard guard{open_lock_files_mutex};
+  if (missing || open_lock_files.contains(path))
+    return std::nullopt;
+  unique_fd file{
+    ::open(path.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC)};
+  auto lock = whole_file_lock();
+  std::array<char, 256> text{};
+  if (!file || ::fcntl(file.get(), F_GETLK, &lock) != 0
+      || lock.l_type == F_UNLCK
+      || ::read(file.get(), text.data(), text.size() - 1) <= 0)
+    return std::nullopt;
+  std::string boot, host;
+  std::istringstream{text.data()} >> boot >> host;
+  if (auto own = boot_id(); own.empty() || boot == own)
+    return std::nullopt;
+  return printable(host);
 }
 
 bool has_entries_besides_lock(const std::filesystem::path& folder) {

@@ -3,16 +3,19 @@
 #include "runtime/os/file_descriptors.hpp"
 
 #include <filesystem>
+#include <optional>
+#include <string>
 
 namespace caps {
 
 /// Keeps other commands from writing to a directory, also from other machines
 /// if the file system shares its locks, as NFS does.
 ///
-/// This is a POSIX lock on an empty file in the directory. Children do not
-/// inherit it, and the kernel releases it when the process dies, so the file of
-/// a killed command blocks nobody. Within a process, locks may be nested. A
-/// study takes the same lock from Python (studies/directory_lock.py).
+/// This is a POSIX lock on a file in the directory, which names the machine of
+/// the holder. Children do not inherit it, and the kernel releases it when the
+/// process dies, so the file of a killed command blocks nobody. Within a
+/// process, locks may be nested. A study takes the same lock from Python
+/// (studies/directory_lock.py).
 ///
 /// If the directory is deleted, renamed or replaced, its name may now belong to
 /// another command. The next `check_may_write` then prints an error and ends
@@ -48,6 +51,11 @@ void follow_directory_lock(const std::filesystem::path& folder);
 /// file of a killed one.
 /// @throws error like `directory_lock`
 void throw_if_locked(const std::filesystem::path& folder);
+
+/// Returns the host name of another machine, if a process there holds the lock
+/// of `folder`.
+std::optional<std::string>
+remote_lock_holder(const std::filesystem::path& folder);
 
 /// Whether a directory has any entry besides the file of its lock.
 bool has_entries_besides_lock(const std::filesystem::path& folder);

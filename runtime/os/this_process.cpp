@@ -117,10 +117,15 @@ double program_age_seconds() {
   return monotonic_seconds() - program_start;
 }
 
-std::string monotonic_clock_id() {
+std::string boot_id() {
   std::ifstream file{"/proc/sys/kernel/random/boot_id"};
-  std::string boot;
-  file >> boot;
+  std::string result;
+  file >> result;
+  return result;
+}
+
+std::string monotonic_clock_id() {
+  auto boot = boot_id();
   if (boot.empty())
     return {};
   // The link target contains the namespace's inode number.

@@ -46,6 +46,10 @@ void use_batch_scheduling();
 /// Seconds since this program began to initialize its libraries.
 double program_age_seconds();
 
+/// Identifies the running kernel, which containers on one machine share. Empty
+/// if unavailable.
+std::string boot_id();
+
 /// Identifies this process's monotonic clock by boot ID and time namespace.
 /// Processes with the same ID have comparable timestamps. Empty if unavailable.
 /// Each process's recording stores it, so that the merge knows which clocks it

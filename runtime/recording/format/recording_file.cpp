@@ -11,6 +11,7 @@
 #include "messages/base/safe_paths.hpp"
 #include "runtime/engine/planning/run_outline.hpp"
 #include "runtime/engine/planning/scenario_change.hpp"
+#include "runtime/os/directory_lock.hpp"
 #include "runtime/recording/format/query.hpp"
 #include "runtime/recording/format/schema.hpp"
 #include "runtime/recording/format/timeline/run_timeline.hpp"
@@ -62,6 +63,14 @@ std::string uri(const std::filesystem::path& path) {
   auto target = (is_link ? std::filesystem::canonical(path) : path).string();
   if (!has_content(target) || !has_content(target + "-wal"))
     return result + "&immutable=1";
+  // SQLite indexes its WAL in shared memory, which machines do not share. A
+  // reader on another machine could get wrong rows, and corrupt that index.
+  if (auto host
+      = remote_lock_holder(std::filesystem::absolute(target).parent_path()))
+    throw error(
+      fmt::format("{}: is being written on host {}, and SQLite cannot share it "
+                  "between hosts; read it there, or wait for the run to end",
+                  path.string(), *host));
   // Even a reader opens these side files, so they must not lead to someone
   // else's data. It also writes the WAL index, unless `readonly_shm` is set.
   for (auto suffix : {"-wal", "-shm", "-journal"})
