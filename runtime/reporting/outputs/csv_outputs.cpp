@@ -96,8 +96,8 @@ void add_protocol_csv(observers& all, const std::filesystem::path& file,
     for (const auto& metric : metrics.values)
       lines += fmt::format("{},{},{},{},{},{},{},{}\n", metrics.stamp.source,
                            metrics.position, metrics.stamp.step, to_text(time),
-                           metric.name, csv_text(metric.subject), metric.bin,
-                           to_text(metric.value));
+                           csv_text(metric.name), csv_text(metric.subject),
+                           metric.bin, to_text(metric.value));
     out->append(lines);
   });
 }

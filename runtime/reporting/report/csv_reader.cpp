@@ -4,6 +4,7 @@
 
 #include "runtime/reporting/report/csv_reader.hpp"
 
+#include "messages/base/csv_text.hpp"
 #include "messages/base/errors.hpp"
 #include "messages/base/files.hpp"
 
@@ -32,7 +33,7 @@ csv_reader::csv_reader(std::filesystem::path file,
     throw data_error(
       fmt::format("{}: file is unreadable or empty", file_.string()));
   for (const auto& name : records_.fields())
-    columns_.emplace(name, columns_.size());
+    columns_.emplace(without_formula_guard(name), columns_.size());
   for (auto name : required)
     if (!columns_.contains(name))
       fail(fmt::format("missing column '{}'", name));
@@ -52,7 +53,9 @@ bool csv_reader::next() {
 
 std::string csv_reader::text(std::string_view column) const {
   auto i = columns_.find(column);
-  return i == columns_.end() ? "" : records_.fields()[i->second];
+  return i == columns_.end()
+           ? ""
+           : without_formula_guard(records_.fields()[i->second]);
 }
 
 std::optional<double> csv_reader::real(std::string_view column) const {
