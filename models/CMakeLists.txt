@@ -73,6 +73,7 @@ caps_sources(models GROUP data
   data/array_samples.cpp
   data/built_in_datasets.cpp
   data/built_in_partitions.cpp
+  data/category_names.cpp
   data/byte_source.cpp
   data/character_tokenizer.cpp
   data/cifar.cpp
@@ -94,6 +95,7 @@ caps_sources(models GROUP data
   data/row_dataset.cpp
   data/sampler.cpp
   data/synthetic.cpp
+  data/table_options.cpp
   data/table_split.cpp
   data/text_data.cpp
   data/token_dataset.cpp

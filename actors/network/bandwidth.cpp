@@ -31,7 +31,7 @@ constexpr bandwidth_unit bandwidth_units[]{
 } // namespace
 
 double parse_bandwidth(std::string_view text) {
-  if (text == "unlimited")
+  if (text == "unlimited" || text == "inf")
     return unlimited;
   double number = 0;
   auto [end, failure]

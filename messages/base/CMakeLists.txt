@@ -6,9 +6,11 @@ caps_sources(base GROUP base
   atomic_file.cpp
   checked_arithmetic.cpp
   checksums.cpp
+  csv_layout.cpp
   csv_records.cpp
   csv_rows.cpp
   csv_table.cpp
+  csv_values.cpp
   errors.cpp
   file_digest.cpp
   files.cpp
@@ -25,6 +27,15 @@ caps_sources(base GROUP base
   safe_paths.cpp
   time_trace.cpp
   toml_depth.cpp
+  unicode_text.cpp
   utf8.cpp)
+
+set(unicode_tables "${CMAKE_CURRENT_BINARY_DIR}/unicode_tables.inc")
+add_custom_command(OUTPUT "${unicode_tables}"
+  COMMAND "${CAPS_PYTHON}" -I "${PROJECT_SOURCE_DIR}/cmake/unicode_tables.py" "${unicode_tables}"
+  DEPENDS "${PROJECT_SOURCE_DIR}/cmake/unicode_tables.py"
+  VERBATIM)
+target_sources(caps_base PRIVATE "${unicode_tables}")
+target_include_directories(caps_base PRIVATE "${CMAKE_CURRENT_BINARY_DIR}")
 
 target_link_libraries(caps_base PRIVATE caps::csv caps::xxhash Boost::headers)

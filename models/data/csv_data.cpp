@@ -41,9 +41,10 @@ public:
     // clients.
     data.integer_labels = !table_.regression && train.has_numeric_labels()
                           && (!test || test->has_numeric_labels());
-    data.train = train.read_labels(data.integer_labels);
+    check_spellings(train, test ? &*test : nullptr, data, source);
+    data.train = train.read_labels(data.integer_labels, source.saved.get());
     if (test)
-      data.test = test->read_labels(data.integer_labels);
+      data.test = test->read_labels(data.integer_labels, source.saved.get());
     // Categories and fill values must come from training rows only, so split
     // before encoding. `make_file_datasets` draws the same split again from the
     // seed.
@@ -69,7 +70,8 @@ public:
     if (split == "test") // a node's own file needs no ids
       table.require_clients();
     data.integer_labels = !table_.regression && table.has_numeric_labels();
-    data.train = table.read_labels(data.integer_labels);
+    check_spellings(table, /*test=*/nullptr, data, source);
+    data.train = table.read_labels(data.integer_labels, source.saved.get());
     data.columns = source.saved != nullptr && table.fits(source.saved->columns)
                      ? source.saved->columns
                      : table.fit(all_samples(std::ssize(data.train)));
@@ -78,6 +80,13 @@ public:
   }
 
 private:
+  void check_spellings(const table_split& train, const table_split* test,
+                       const raw_data& data, const data_source& source) const {
+    if (!table_.regression && !data.integer_labels)
+      train.check_label_spellings(test, options_.classes, source.saved.get());
+    train.check_category_spellings(test, source.saved.get());
+  }
+
   /// The training file, followed by the test file if there is one.
   static std::vector<std::string> find_files(const std::filesystem::path& path,
                                              std::vector<std::string>& notes) {

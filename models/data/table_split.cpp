@@ -5,8 +5,10 @@
 #include "models/data/table_split.hpp"
 
 #include "messages/base/errors.hpp"
+#include "messages/base/mapped_file.hpp"
 #include "messages/base/name_list.hpp"
 #include "messages/base/parse_number.hpp"
+#include "messages/base/unicode_text.hpp"
 
 #include <fmt/format.h>
 
@@ -14,7 +16,9 @@
 #include <cmath>
 #include <map>
 #include <numeric>
+#include <ranges>
 #include <set>
+#include <utility>
 
 namespace caps {
 
@@ -45,68 +49,52 @@ size_t feature_count(const column_encoding& encoding) {
   return std::max<size_t>(1, encoding.categories.size());
 }
 
+/// Reads a table that can hold features and a label.
+csv_table read_data_table(const std::string& path,
+                          const table_options& options) {
+  mapped_file file{path};
+  csv_table table{
+    {reinterpret_cast<const char*>(file.bytes().data()), file.bytes().size()},
+    path,
+    {.delimiter = options.delimiter.front(), .header = options.header}};
+  const auto& names = table.columns();
+  if (names.empty())
+    throw data_error(fmt::format("{}: the file is empty", path));
+  if (names.size() < 2)
+    throw data_error(fmt::format("{}:{}: has 1 column, expected features and a "
+                                 "label; check data.delimiter",
+                                 path, table.first_line()));
+  for (size_t c = 0; c < names.size(); ++c)
+    if (table.column(names[c]) != c)
+      throw data_error(fmt::format("{}:{}: duplicate column name '{}'; if this "
+                                   "line is data, set data.header = false",
+                                   path, table.first_line(),
+                                   abbreviated(names[c])));
+  return table;
+}
+
+/// Whether a column is no part of the data, but was added when it was saved.
+bool is_added_column(const csv_table& table, size_t column) {
+  return table.is_blank(column) || table.is_index(column);
+}
+
 } // namespace
-
-void table_options::describe(option_visitor& visitor) {
-  visitor.text("delimiter", delimiter,
-               "the character between fields; a space stands for any run of "
-               "spaces and tabs");
-  visitor.choice("decimal", decimal, {".", ","}, "the decimal separator");
-  visitor.boolean("header", header,
-                  "whether the first line holds the column names. If false, "
-                  "the columns are named \"0\", \"1\", ...");
-  visitor.text("label", label,
-               "name of the label column. If empty, it is the last column that "
-               "is neither dropped nor the client id");
-  visitor.text("client_id", client_id,
-               "name of the column that assigns each row to a client. Each "
-               "client becomes a node, and the column is not a feature. If "
-               "empty, [partition] divides the data");
-  visitor.boolean("regression", regression,
-                  "treat the labels as regression targets instead of classes");
-  visitor.texts("drop_columns", drop_columns, "columns to ignore");
-  visitor.texts("categorical", categorical,
-                "feature columns to one-hot encode");
-  visitor.choice(
-    "missing", missing, {"error", "drop", "mean", "median"},
-    "how missing values are handled. error: refuse the file. drop: drop the "
-    "row. mean, median: fill in that statistic of the training split. With "
-    "mean or median, a missing category becomes a category of its own, and "
-    "rows without a label are dropped");
-  visitor.texts(
-    "missing_values", missing_values,
-    "texts that stand for a missing value. An empty field always does");
-}
-
-void table_options::check() const {
-  if (delimiter.size() != 1 || delimiter.find_first_of("\"\r\n") == 0)
-    throw input_error(fmt::format(
-      R"(data.delimiter: expected one character such as ";" or "\t", found {:?})",
-      delimiter));
-  for (const auto& name : drop_columns)
-    if (name == label || is_among(categorical, name))
-      throw input_error(
-        fmt::format("data.drop_columns: '{}' is also in data.{}", name,
-                    name == label ? "label" : "categorical"));
-  if (!client_id.empty()
-      && (client_id == label || is_among(categorical, client_id)
-          || is_among(drop_columns, client_id)))
-    throw input_error(fmt::format("data.client_id: '{}' is also in data.label, "
-                                  "data.categorical or data.drop_columns",
-                                  client_id));
-}
 
 table_split::table_split(const std::string& path, const table_options& options,
                          at::ScalarType dtype, const table_split* train,
                          raw_data& data)
-  : table_(path, options.delimiter.front(), options.header), options_(options),
-    dtype_(dtype), data_(data) {
-  if (is_among(table_.columns(), options.client_id))
-    client_ = table_.column(options.client_id);
+  : table_(read_data_table(path, options)), options_(options), dtype_(dtype),
+    data_(data), spellings_(options.rule_of_spellings()),
+    categorical_(table_.columns().size()) {
+  if (table_.first_line() > 1)
+    note(fmt::format("the table starts on line {}", table_.first_line()));
+  if (!options.client_id.empty())
+    client_ = table_.find(options.client_id);
   if (train != nullptr)
     match_columns(*train);
   else
     select_columns();
+  detect_decimal_commas();
   select_rows();
   warn_of_stray_quotes();
   if (train == nullptr) {
@@ -120,27 +108,41 @@ void table_split::select_columns() {
   std::set<size_t> dropped;
   for (const auto& name : options_.drop_columns)
     dropped.insert(table_.column(name));
+  auto label = options_.label.empty()
+                 ? std::nullopt
+                 : std::optional{table_.column(options_.label)};
+  if (label && (dropped.contains(*label) || label == client_))
+    throw input_error(fmt::format(
+      "data.label: '{}' is also in data.drop_columns or data.client_id",
+      options_.label));
   for (size_t c = 0; c < table_.columns().size(); ++c) {
-    if (dropped.contains(c) || c == client_)
+    if (dropped.contains(c) || c == client_
+        || (c != label && table_.is_blank(c)))
       continue;
-    const auto& name = table_.columns()[c];
-    if (name.starts_with(csv_table::unnamed_prefix) && name != options_.label)
+    if (c == label || !table_.is_unnamed(c))
+      features_.push_back(c);
+    else if (table_.is_index(c))
+      note(fmt::format("skipped column {}, a row index without a name", c));
+    else
       throw data_error(fmt::format(
-        "{}: column {} has no name and may be a row index; name it, or add "
-        "\"{}\" to data.drop_columns",
-        table_.path(), c, name));
-    features_.push_back(c);
+        "{}:{}: column {} has no name and may be a row index; name it, or add "
+        "{:?} to data.drop_columns. If this line is a title, remove it",
+        table_.path(), table_.first_line(), c,
+        abbreviated(table_.columns()[c])));
   }
   if (features_.size() < 2)
-    throw input_error("data.drop_columns: must leave a feature and the label");
-  label_
-    = options_.label.empty() ? features_.back() : table_.column(options_.label);
+    throw input_error(
+      fmt::format("data.drop_columns: must leave a feature and the label in {}",
+                  table_.path()));
+  label_ = label.value_or(features_.back());
   std::erase(features_, label_);
-  for (const auto& name : options_.categorical)
-    if (table_.column(name) == label_)
+  for (const auto& name : options_.categorical) {
+    categorical_[table_.column(name)] = true;
+    if (categorical_[label_])
       throw input_error(fmt::format(
         "data.categorical: '{}' is the label column; list only features",
         name));
+  }
 }
 
 /// Finds the training file's columns in this test file, by name.
@@ -150,22 +152,36 @@ void table_split::match_columns(const table_split& train) {
     return data_error(fmt::format(
       "{} and {}: only one has the column {:?}; check data.header and "
       "data.drop_columns",
-      train.table_.path(), table_.path(), name));
+      train.table_.path(), table_.path(), abbreviated(name)));
   };
-  for (const auto& name : table_.columns())
-    if (!is_among(expected, name))
-      throw mismatch(name);
+  for (size_t c = 0; c < table_.columns().size(); ++c)
+    if (!train.table_.find(table_.columns()[c]) && !is_added_column(table_, c))
+      throw mismatch(table_.columns()[c]);
   // The test file may lack a dropped column or the client id, but only if it
   // has a header. Without one, an absent column would shift the others.
-  for (const auto& name : expected)
-    if (!is_among(table_.columns(), name)
-        && !(options_.header
-             && (is_among(options_.drop_columns, name)
-                 || name == options_.client_id)))
-      throw mismatch(name);
-  label_ = table_.column(expected[train.label_]);
+  for (size_t c = 0; c < expected.size() && !options_.header; ++c)
+    if (!table_.find(expected[c]) && !is_added_column(train.table_, c))
+      throw mismatch(expected[c]);
+  std::set<size_t> taken;
+  auto take = [&](size_t train_column) {
+    auto own = table_.find(expected[train_column]);
+    if (!own || !taken.insert(*own).second)
+      throw mismatch(expected[train_column]);
+    categorical_[*own] = train.is_categorical(train_column);
+    return *own;
+  };
+  label_ = take(train.label_);
   for (auto c : train.features_)
-    features_.push_back(table_.column(expected[c]));
+    features_.push_back(take(c));
+}
+
+void table_split::detect_decimal_commas() {
+  auto numeric = features_;
+  std::erase_if(numeric, [this](size_t c) { return is_categorical(c); });
+  if (options_.regression)
+    numeric.push_back(label_);
+  has_decimal_commas_
+    = options_.decimal == "," || table_.has_decimal_commas(numeric);
 }
 
 void table_split::select_rows() {
@@ -262,7 +278,7 @@ void table_split::warn_of_stray_quotes() const {
       auto newlines = count('\n');
       if (newlines == 0)
         continue;
-      if (count(options_.delimiter.front()) != newlines * (width - 1))
+      if (count(table_.delimiter()) != newlines * (width - 1))
         return;
       first = first.value_or(row);
     }
@@ -282,11 +298,20 @@ void table_split::note(const std::string& text) const {
 
 std::string_view table_split::value(size_t row, size_t column) const {
   auto text = table_.field(row, column);
-  return is_among(options_.missing_values, text) ? "" : text;
+  if (is_among(options_.missing_values, text))
+    return {};
+  auto trimmed = without_outer_spaces(text);
+  if (trimmed.size() == text.size() || spellings_ == spelling_rule::exact)
+    return text;
+  return is_among(options_.missing_values, trimmed) ? "" : trimmed;
+}
+
+std::string table_split::category(size_t row, size_t column) const {
+  return category_name(value(row, column), spellings_);
 }
 
 std::optional<double> table_split::parse_real(std::string_view text) const {
-  if (options_.decimal == ".")
+  if (!has_decimal_commas_)
     return parse_field<double>(text);
   if (text.contains('.'))
     return std::nullopt; // May be a thousands separator.
@@ -301,18 +326,27 @@ double table_split::number(size_t row, size_t column) const {
   if (parsed && is_finite_in(dtype_, *parsed))
     return *parsed;
   if (parsed && std::isfinite(*parsed))
-    table_.fail(row, column, fmt::format("{} {}", text, float32_overflow));
+    table_.fail(row, column,
+                fmt::format("{} {}", abbreviated(text), float32_overflow));
   if (text == "True" || text == "TRUE" || text == "true")
     return 1;
   if (text == "False" || text == "FALSE" || text == "false")
     return 0;
+  if (has_separator(text, has_decimal_commas_ ? '.' : ',')
+      && options_.decimal == ".")
+    table_.fail(
+      row, column,
+      fmt::format("expected a number, found '{}', which may have a thousands "
+                  "separator; save all numbers without one and with the same "
+                  "decimal separator, or set data.decimal",
+                  abbreviated(text)));
   auto hint = parsed             ? "data.missing_values"
               : column == label_ ? "data.label and data.decimal"
                                  : "data.categorical, data.drop_columns, "
                                    "data.missing_values and data.decimal";
   table_.fail(row, column,
               fmt::format("expected a {}number, found '{}'; see {}",
-                          parsed ? "finite " : "", text, hint));
+                          parsed ? "finite " : "", abbreviated(text), hint));
 }
 
 int64_t table_split::integer_label(size_t row) const {
@@ -323,12 +357,8 @@ int64_t table_split::integer_label(size_t row) const {
     table_.fail(row, label_,
                 fmt::format("expected a class, found {}; for regression set "
                             "data.regression = true",
-                            value(row, label_)));
+                            abbreviated(value(row, label_))));
   return static_cast<int64_t>(parsed);
-}
-
-bool table_split::is_categorical(size_t column) const {
-  return is_among(options_.categorical, table_.columns()[column]);
 }
 
 bool table_split::has_numeric_labels() const {
@@ -338,7 +368,7 @@ bool table_split::has_numeric_labels() const {
   if (text != rows_.end() && std::ranges::any_of(rows_, is_numeric))
     warn(fmt::format("labels mix numbers and text ({:?} on line {}); each "
                      "spelling is a class",
-                     value(*text, label_), table_.line(*text)));
+                     abbreviated(value(*text, label_)), table_.line(*text)));
   return text == rows_.end();
 }
 
@@ -347,7 +377,85 @@ void table_split::require_clients() const {
     table_.column(options_.client_id);
 }
 
-labeled_samples table_split::read_labels(bool as_integers) const {
+std::string table_split::find_similar_names(
+  size_t column, similar_names& names,
+  const std::map<std::string, size_t>& declared) const {
+  std::string result;
+  for (auto row : rows_) {
+    auto name = category(row, column);
+    if (auto other = names.add(name);
+        other != nullptr && result.empty()
+        && !(declared.contains(name) && declared.contains(*other)))
+      result = fmt::format("{}:{}: {}: the {} {:?} and {:?} differ only in "
+                           "case or spaces; correct one, or set data.spellings "
+                           "to \"ignore_case\" or \"match_case\"",
+                           table_.path(), table_.line(row),
+                           abbreviated(table_.columns()[column]),
+                           column == label_ ? "labels" : "categories",
+                           abbreviated(*other), abbreviated(name));
+  }
+  return result;
+}
+
+void table_split::check_label_spellings(const table_split* test,
+                                        int64_t class_count,
+                                        const preprocessing* saved) const {
+  if (spellings_ != spelling_rule::check)
+    return;
+  std::map<std::string, size_t> declared;
+  if (saved != nullptr)
+    declared = index_categories(saved->class_names, spellings_);
+  similar_names names;
+  auto problem = find_similar_names(label_, names, declared);
+  auto in_test = test != nullptr
+                   ? test->find_similar_names(test->label_, names, declared)
+                   : "";
+  if (problem.empty())
+    problem = in_test;
+  if (!problem.empty() && std::cmp_not_equal(names.size(), class_count))
+    throw data_error(problem);
+}
+
+void table_split::check_category_spellings(const table_split* test,
+                                           const preprocessing* saved) const {
+  if (spellings_ != spelling_rule::check)
+    return;
+  std::map<size_t, std::map<std::string, size_t>> declared;
+  if (saved != nullptr && fits(saved->columns))
+    for (const auto& column : saved->columns)
+      declared[table_.column(column.name)]
+        = index_categories(column.categories, spellings_);
+  for (size_t i = 0; i < features_.size(); ++i) {
+    auto c = features_[i];
+    if (!is_categorical(c))
+      continue;
+    // Another spelling of a declared category would be encoded as unseen.
+    similar_names names;
+    for (const auto& entry : declared[c])
+      names.add(entry.first);
+    auto problem = find_similar_names(c, names, declared[c]);
+    if (problem.empty() && test != nullptr)
+      problem
+        = test->find_similar_names(test->features_[i], names, declared[c]);
+    if (!problem.empty())
+      throw data_error(problem);
+  }
+}
+
+labeled_samples table_split::read_labels(bool as_integers,
+                                         const preprocessing* saved) const {
+  std::map<std::string, size_t> saved_classes;
+  if (saved != nullptr)
+    saved_classes = index_categories(saved->class_names, spellings_);
+  auto class_name = [&](size_t row) {
+    auto name = category(row, label_);
+    auto found = saved_classes.find(name);
+    return found != saved_classes.end() ? saved->class_names[found->second]
+                                        : name;
+  };
+  // Ids are not typed by hand, so their case always matters.
+  auto id_rule = spellings_ == spelling_rule::exact ? spellings_
+                                                    : spelling_rule::match_case;
   labeled_samples result;
   for (auto row : rows_) {
     if (options_.regression)
@@ -355,13 +463,32 @@ labeled_samples table_split::read_labels(bool as_integers) const {
     else if (as_integers)
       result.labels.push_back(std::to_string(integer_label(row)));
     else
-      result.labels.emplace_back(value(row, label_));
+      result.labels.push_back(class_name(row));
     // "NA" is a valid id, so `missing_values` does not apply.
     if (client_
-        && result.clients.emplace_back(table_.field(row, *client_)).empty())
+        && result.clients
+             .emplace_back(category_name(table_.field(row, *client_), id_rule))
+             .empty())
       table_.fail(row, *client_, "missing client id");
   }
+  warn_of_totals(result.labels);
   return result;
+}
+
+/// Warns of a last row that is alone in its class, while no other row is.
+void table_split::warn_of_totals(const std::vector<std::string>& labels) const {
+  constexpr size_t rows_min = 20;
+  if (labels.size() < rows_min)
+    return;
+  std::map<std::string_view, size_t> counts;
+  for (const auto& label : labels)
+    ++counts[label];
+  if (counts.size() > 2 && counts[labels.back()] == 1
+      && !parse_real(labels.back())
+      && std::ranges::count(counts | std::views::values, size_t{1}) == 1)
+    warn(fmt::format("only the last row has the label {:?}; if it holds "
+                     "totals, remove line {}",
+                     abbreviated(labels.back()), table_.line(rows_.back())));
 }
 
 double table_split::fill_value(size_t column,
@@ -393,7 +520,7 @@ table_split::fit(const std::vector<int64_t>& samples) const {
     }
     std::set<std::string> seen;
     for (auto i : samples)
-      seen.emplace(value(rows_[static_cast<size_t>(i)], c));
+      seen.insert(category(rows_[static_cast<size_t>(i)], c));
     if (seen.size() > one_hot_cells_max / rows_.size())
       throw input_error(fmt::format("data.categorical: '{}' has too many "
                                     "categories ({}) for one-hot encoding",
@@ -404,13 +531,13 @@ table_split::fit(const std::vector<int64_t>& samples) const {
 }
 
 bool table_split::fits(const std::vector<column_encoding>& columns) const {
-  return columns.size() == features_.size()
-         && std::ranges::all_of(features_, [&](size_t c) {
-              auto encoding = std::ranges::find(columns, table_.columns()[c],
-                                                &column_encoding::name);
-              return encoding != columns.end()
-                     && encoding->categories.empty() != is_categorical(c);
-            });
+  std::set<size_t> unmatched{features_.begin(), features_.end()};
+  auto match = [&](const column_encoding& encoding) {
+    auto c = table_.find(encoding.name);
+    return c && unmatched.erase(*c) > 0
+           && encoding.categories.empty() != is_categorical(*c);
+  };
+  return std::ranges::all_of(columns, match) && unmatched.empty();
 }
 
 void table_split::encode_numeric(const column_encoding& encoding, double* out,
@@ -430,16 +557,14 @@ void table_split::encode_numeric(const column_encoding& encoding, double* out,
 void table_split::encode_one_hot(const column_encoding& encoding, double* out,
                                  size_t stride) const {
   auto c = table_.column(encoding.name);
-  std::map<std::string_view, size_t> index;
-  for (size_t k = 0; k < encoding.categories.size(); ++k)
-    index.emplace(encoding.categories[k], k);
+  auto index = index_categories(encoding.categories, spellings_);
   std::set<std::string> unseen;
   for (size_t i = 0; i < rows_.size(); ++i) {
-    auto category = value(rows_[i], c);
-    if (auto found = index.find(category); found != index.end())
+    auto name = category(rows_[i], c);
+    if (auto found = index.find(name); found != index.end())
       out[i * stride + found->second] = 1;
     else
-      unseen.emplace(category);
+      unseen.insert(std::move(name));
   }
   if (!unseen.empty())
     note(fmt::format("column {:?}: categories not seen in training are encoded "

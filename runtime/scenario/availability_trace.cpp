@@ -5,11 +5,10 @@
 
 #include "runtime/scenario/availability_trace.hpp"
 
-#include "messages/base/csv_records.hpp"
 #include "messages/base/csv_rows.hpp"
 #include "messages/base/errors.hpp"
 #include "messages/base/file_digest.hpp"
-#include "messages/base/parse_number.hpp"
+#include "messages/base/unicode_text.hpp"
 
 #include <fmt/format.h>
 
@@ -19,6 +18,7 @@
 #include <list>
 #include <map>
 #include <optional>
+#include <ranges>
 #include <utility>
 
 namespace caps {
@@ -39,39 +39,60 @@ struct trace_row {
 };
 
 bool is_trace_event(std::string_view text) {
-  return text == "add" || text == "remove";
+  auto word = column_key(text);
+  return word == "add" || word == "remove";
 }
 
-bool is_trace_header(const std::vector<std::string>& fields) {
-  return fields.size() == 3
-         && fields[0].find_first_of("0123456789") == std::string::npos
-         && !is_trace_event(fields[1]);
+csv_table read_trace_table(const availability_trace& trace) {
+  auto is_data = [](const std::vector<std::string>& fields) {
+    return std::ranges::any_of(fields, [](const std::string& field) {
+      return is_trace_event(field) || parse_csv_number(field);
+    });
+  };
+  return read_pinned_table(
+    trace.file, trace.digest,
+    {.known_columns
+     = {"client", "start", "end", "period", "time", "event", "node"},
+     .is_data = is_data});
 }
 
 /// Whether a trace lists intervals, and not events. That includes intervals
 /// with a wrong or missing header, so that the error names the right columns.
-bool lists_intervals(std::string_view text, const std::string& file) {
-  csv_records records{text, file};
-  if (!records.next())
-    return false;
-  const auto& first = records.fields();
-  return std::ranges::contains(first, "start")
-         || std::ranges::contains(first, "end")
-         || (first.size() >= 3 && parse_csv_number(first[1]));
+bool lists_intervals(const csv_table& table) {
+  if (table.find("start") || table.find("end"))
+    return true;
+  auto width = table.columns().size();
+  auto is_event = [&](size_t c) { return is_trace_event(table.field(0, c)); };
+  return table.rows() > 0 && width >= 3 && parse_csv_number(table.field(0, 1))
+         && std::ranges::none_of(std::views::iota(size_t{0}, width), is_event);
+}
+
+/// Finds the columns of events by name. With another header or none, they are
+/// the first three, after a row index.
+csv_rows event_rows(csv_table table) {
+  std::vector<std::string> names{"time", "event", "node"};
+  if (std::ranges::all_of(
+        names, [&](const auto& name) { return table.find(name).has_value(); }))
+    return {std::move(table), csv_columns_spec{names}};
+  size_t first = 0;
+  while (first + names.size() < table.columns().size()
+         && (table.is_index(first) || table.is_blank(first)))
+    ++first;
+  return {std::move(table), names, first};
 }
 
 /// Parses a trace of events and assigns its rows to nodes.
 class trace_reader {
 public:
-  trace_reader(const availability_trace& trace, std::string_view text,
-               int64_t nodes)
+  trace_reader(const availability_trace& trace, csv_table table, int64_t nodes)
     : trace_(trace), starts_available_(static_cast<size_t>(nodes)) {
-    read_rows(text);
+    auto file = event_rows(std::move(table));
+    file.for_each([&] { rows_.push_back(parse_row(file)); });
     // The third column holds either node ids or the names of cloud instances. A
     // trace can name more instances than the run has nodes, so these must take
     // turns on the nodes.
     if (std::ranges::all_of(rows_, [](const trace_row& row) {
-          return parse_number<int64_t>(row.name).has_value();
+          return parse_csv_integer(row.name).has_value();
         }))
       assign_ids();
     else
@@ -136,32 +157,26 @@ private:
     throw input_error(fmt::format("{}:{}: {}", trace_.file, line, text));
   }
 
-  void read_rows(std::string_view text) {
-    csv_records records{text, trace_.file};
-    for (auto is_first = true; records.next(); is_first = false)
-      if (!is_first || !is_trace_header(records.fields()))
-        rows_.push_back(parse_row(records.fields(), records.line()));
-    if (rows_.empty())
-      fail(1, "expected rows such as 60,add,node1");
-  }
-
-  trace_row parse_row(const std::vector<std::string>& fields,
-                      int64_t line) const {
-    if (fields.size() != 3 || fields[2].empty())
-      fail(line, "expected a time, add or remove, and a node, such as "
-                 "60,add,node1");
-    auto time = parse_csv_number(fields[0]);
+  trace_row parse_row(const csv_rows& row) const {
+    if (row["node"].empty())
+      throw input_error(
+        "expected a time, add or remove, and a node, such as 60,add,node1");
+    auto time = parse_csv_number(row.value("time"));
     if (!time || *time < 0)
-      fail(line, fmt::format("'{}' is not a valid time: expected a "
-                             "non-negative number without a unit",
-                             fields[0]));
+      throw input_error(fmt::format("'{}' is not a valid time: expected a "
+                                    "non-negative number without a unit",
+                                    row["time"]));
     if (!rows_.empty() && *time < rows_.back().time)
-      fail(line, fmt::format("time {} is before that of line {}; sort the rows "
-                             "by time",
-                             fields[0], rows_.back().line));
-    if (!is_trace_event(fields[1]))
-      fail(line, fmt::format("expected add or remove, found '{}'", fields[1]));
-    return {*time, fields[1] == "add", fields[2], line};
+      throw input_error(
+        fmt::format("time {} is before that of line {}; sort the rows by time",
+                    row["time"], rows_.back().line));
+    if (!is_trace_event(row["event"]))
+      throw input_error(
+        fmt::format("expected add or remove, found '{}'; for another order of "
+                    "columns, name them time, event and node",
+                    row["event"]));
+    return {*time, column_key(row["event"]) == "add", to_nfc(row["node"]),
+            row.line()};
   }
 
   /// Reads the names as node ids. A node is available from the start unless its
@@ -169,7 +184,7 @@ private:
   void assign_ids() {
     auto nodes = std::ssize(starts_available_);
     for (auto& row : rows_) {
-      auto id = *parse_number<int64_t>(row.name);
+      auto id = *parse_csv_integer(row.name);
       if (id < 0 || id >= nodes)
         fail(row.line,
              fmt::format("there is no training node {}, nodes are 0 to {}; "
@@ -238,7 +253,7 @@ private:
     for (const auto& row : rows_) {
       auto& owner = first[row.node];
       owner = owner != nullptr ? owner : &row;
-      if (owner->name != row.name && !parse_number<int64_t>(row.name))
+      if (owner->name != row.name && !parse_csv_integer(row.name))
         fail(row.line,
              fmt::format("'{}' would get the data and state of '{}', but a "
                          "federated client is one device; raise nodes.count to "
@@ -291,9 +306,11 @@ private:
 /// numbers are in the unit of the file.
 class interval_reader {
 public:
-  interval_reader(const availability_trace& trace, int64_t clients)
+  interval_reader(const availability_trace& trace, csv_table table,
+                  int64_t clients)
     : trace_(trace),
-      file_(trace.file, trace.digest, {"client", "start", "end"}, {"period"}),
+      file_(std::move(table),
+            {.required = {"client", "start", "end"}, .optional = {"period"}}),
       periods_(static_cast<size_t>(clients)) {
     file_.for_each([this] { read_row(); });
   }
@@ -327,7 +344,7 @@ private:
   };
 
   double number_in(std::string_view column) const {
-    auto result = parse_csv_number(file_[column]);
+    auto result = parse_csv_number(file_.value(column));
     if (!result || *result < 0)
       throw input_error(fmt::format("'{}' is not a valid {}: expected a "
                                     "non-negative number without a unit",
@@ -337,7 +354,7 @@ private:
 
   /// Returns 0 if the row has none.
   double read_period() const {
-    if (file_["period"].empty())
+    if (auto text = file_.value("period"); text.empty() || text == "inf")
       return 0;
     auto result = number_in("period");
     if (auto time = run_time(result);
@@ -352,7 +369,7 @@ private:
   void read_row() {
     interval_row row{parse_csv_node(file_["client"], std::ssize(periods_)),
                      number_in("start"),
-                     file_["end"] == "inf" ? forever : number_in("end")};
+                     file_.value("end") == "inf" ? forever : number_in("end")};
     if (row.end < row.start)
       throw input_error(fmt::format("end {} is before start {}; split an "
                                     "interval that wraps around into two rows",
@@ -434,20 +451,20 @@ void availability_trace::describe(option_visitor& visitor) {
 std::vector<fault> availability_trace::read_absences(int64_t nodes) const {
   if (file.empty())
     return {};
-  auto text = read_pinned_file(file, digest, "an availability trace");
-  if (lists_intervals(text, file))
+  auto table = read_trace_table(*this);
+  if (lists_intervals(table))
     throw input_error(
-      fmt::format("{}:1: intervals are for the clients of a federated "
+      fmt::format("{}:{}: intervals are for the clients of a federated "
                   "protocol; for this one, list events such as 60,add,node1",
-                  file));
-  return trace_reader{*this, text, nodes}.absences();
+                  file, table.first_line()));
+  return trace_reader{*this, std::move(table), nodes}.absences();
 }
 
 online_times availability_trace::read_online_times(int64_t clients) const {
-  auto text = read_pinned_file(file, digest, "an availability trace");
-  return lists_intervals(text, file)
-           ? interval_reader{*this, clients}.times()
-           : trace_reader{*this, text, clients}.times();
+  auto table = read_trace_table(*this);
+  if (lists_intervals(table))
+    return interval_reader{*this, std::move(table), clients}.times();
+  return trace_reader{*this, std::move(table), clients}.times();
 }
 
 } // namespace caps

@@ -46,7 +46,15 @@ void device_table::describe(option_visitor& visitor) {
 device_columns device_table::read(int64_t nodes) const {
   if (file.empty())
     return {};
-  csv_rows rows{file, digest, {"client"}, {"speed", "uplink", "downlink"}};
+  csv_rows rows{file,
+                digest,
+                {.required = {"client"},
+                 .optional = {"speed", "uplink", "downlink"},
+                 .mistaken_names = {{"bandwidth", "uplink"},
+                                    {"download", "downlink"},
+                                    {"down", "downlink"},
+                                    {"upload", "uplink"},
+                                    {"up", "uplink"}}}};
   if (rows.header().size() < 2)
     rows.fail("expected a header such as client,speed,uplink,downlink");
   for (auto [column, scale] :
@@ -65,11 +73,11 @@ device_columns device_table::read(int64_t nodes) const {
       throw input_error(
         fmt::format("line {} already describes client {}; remove one of them",
                     earlier, node));
-    if (auto text = rows["speed"]; !text.empty())
+    if (auto text = rows.value("speed"); !text.empty())
       result.speed[node] = parse_device_speed(text);
-    if (auto text = rows["uplink"]; !text.empty())
+    if (auto text = rows.value("uplink"); !text.empty())
       result.uplink[node] = parse_bandwidth(text) * uplink_scale;
-    if (auto text = rows["downlink"]; !text.empty())
+    if (auto text = rows.value("downlink"); !text.empty())
       result.downlink[node] = parse_bandwidth(text) * downlink_scale;
   });
   return result;

@@ -600,6 +600,9 @@ loaded_scenario read_layers(std::string_view text, const std::string& origin,
   if (parent != nullptr)
     remove_inherited_defaults(source, selected, *parent, all);
   add_protocol_defaults(source, selected, locations);
+  // A run that was stored without the key keeps its classes and clients.
+  if (locations.recorded() && source["data"]["name"] == "csv")
+    source["data"].as_table()->insert("spellings", "exact");
   // Read and validate all keys.
   loaded_scenario result{scenario{all}, std::move(locations)};
   result.locations.add("", origin);

@@ -51,7 +51,11 @@ public:
     std::pair<std::string, std::string> ends;
     auto link = defaults_;
     for (const auto& column : row.header()) {
-      std::string text{row[column]};
+      auto is_name = column == "from" || column == "to";
+      auto text = is_name ? std::string{row[column]} : row.value(column);
+      if (text.empty())
+        throw input_error(fmt::format(
+          "{} is missing; fill in every field, or remove the column", column));
       if (column == "from")
         ends.first = checked_name(text);
       else if (column == "to")
@@ -86,9 +90,12 @@ private:
       bounded_duration(parse_duration(text) * options_.matrix_latency_scale));
   }
 
-  const std::string& checked_name(const std::string& name) const {
+  std::string checked_name(const std::string& name) const {
     if (hosts_.contains(name) || sites_.contains(name))
       return name;
+    // A host that is named after its node may have been saved as "0.0".
+    if (auto id = parse_csv_integer(name); id && std::to_string(*id) != name)
+      return checked_name(std::to_string(*id));
     std::vector<std::string> valid_names{hosts_.begin(), hosts_.end()};
     valid_names.insert(valid_names.end(), sites_.begin(), sites_.end());
     auto close = nearest(name, valid_names);
@@ -106,11 +113,18 @@ private:
 
 matrix_rows read_matrix(const network_options& options,
                         const network_description& network) {
-  csv_rows file{
-    options.matrix,
-    options.matrix_digest,
-    {"from", "to"},
-    {"latency", "rtt", "bandwidth", "connection_rate", "packet_loss"}};
+  csv_rows file{options.matrix,
+                options.matrix_digest,
+                {.required = {"from", "to"},
+                 .optional = {"latency", "rtt", "bandwidth", "connection_rate",
+                              "packet_loss"},
+                 .mistaken_names = {{"bw", "bandwidth"},
+                                    {"capacity", "bandwidth"},
+                                    {"delay", "latency"},
+                                    {"loss", "packet_loss"},
+                                    {"ping", "rtt"},
+                                    {"rate", "bandwidth"},
+                                    {"throughput", "bandwidth"}}}};
   if (file.header().size() < 3)
     file.fail("expected a header such as from,to,latency,bandwidth");
   if (file.has("latency") && file.has("rtt"))

@@ -4,7 +4,7 @@
 
 #include "runtime/experiments/calibration/measured_rounds.hpp"
 
-#include "messages/base/csv_records.hpp"
+#include "messages/base/csv_rows.hpp"
 #include "runtime/reporting/timing/timing_run.hpp"
 #include "runtime/scenario/toml_file.hpp"
 
@@ -16,35 +16,31 @@ namespace caps {
 
 namespace {
 
-using csv_fields = std::vector<std::string>;
-
-void check_round_header(const csv_fields& header) {
+void check_round_header(const csv_table& table) {
+  const auto& header = table.columns();
   std::set<std::string> names{header.begin(), header.end()};
-  if (!names.contains("scenario") || !names.contains("round_time")
-      || names.size() < header.size())
+  if (!table.find("scenario") || !table.find("round_time")
+      || names.size() < header.size() || table.rows() == 0)
     throw input_error(
       "expected a header with the columns scenario and round_time, and any "
-      "keys, each once, such as scenario,nodes.count,round_time");
+      "keys, each once, such as scenario,nodes.count,round_time, and a row per "
+      "measurement");
 }
 
-measured_round read_round(const csv_fields& header, const csv_records& row,
+measured_round read_round(const csv_table& table, size_t row,
                           const std::filesystem::path& folder,
                           const std::vector<std::string>& settings,
                           const components& registry) {
-  const auto& fields = row.fields();
-  if (fields.size() != header.size())
-    throw input_error(fmt::format("expected {} fields, found {}", header.size(),
-                                  fields.size()));
   std::filesystem::path file;
   double seconds = 0;
   std::vector<std::string> overrides;
-  for (size_t i = 0; i < fields.size(); ++i)
-    if (header[i] == "scenario")
-      file = folder / fields[i];
-    else if (header[i] == "round_time")
-      seconds = to_seconds(parse_duration(fields[i]));
-    else if (!fields[i].empty())
-      overrides.push_back(header[i] + '=' + fields[i]);
+  for (size_t c = 0; c < table.columns().size(); ++c)
+    if (auto field = table.field(row, c); c == table.column("scenario"))
+      file = folder / field;
+    else if (c == table.column("round_time"))
+      seconds = to_seconds(parse_duration(field));
+    else if (!field.empty() && !table.is_index(c))
+      overrides.push_back(fmt::format("{}={}", table.columns()[c], field));
   if (seconds == 0)
     throw input_error("round_time: expected more than 0s");
   overrides.insert(overrides.end(), settings.begin(), settings.end());
@@ -57,7 +53,7 @@ measured_round read_round(const csv_fields& header, const csv_records& row,
       || plan.training.communication.loses_messages)
     throw input_error("faults and message loss make rounds differ; remove them "
                       "from the scenario");
-  return {for_timing(std::move(plan)), seconds, row.line()};
+  return {for_timing(std::move(plan)), seconds, table.line(row)};
 }
 
 } // namespace
@@ -67,25 +63,20 @@ read_measured_rounds(const std::filesystem::path& file,
                      const std::vector<std::string>& settings,
                      const components& registry) {
   auto text = read_config_file(file, "table", "a CSV file");
-  csv_fields header;
+  auto table = read_input_table(text, file.string(),
+                                {.known_columns = {"scenario", "round_time"}});
+  auto line = table.first_line();
   std::vector<measured_round> result;
-  for (csv_records row{text, file.string()}; row.next();) {
-    try {
-      if (header.empty())
-        check_round_header(header = row.fields());
-      else
-        result.push_back(
-          read_round(header, row, file.parent_path(), settings, registry));
-    } catch (const input_error& e) {
-      throw input_error(
-        fmt::format("{}:{}: {}", file.string(), row.line(), e.what()));
+  try {
+    check_round_header(table);
+    for (size_t row = 0; row < table.rows(); ++row) {
+      line = table.line(row);
+      result.push_back(
+        read_round(table, row, file.parent_path(), settings, registry));
     }
+  } catch (const input_error& e) {
+    throw input_error(fmt::format("{}:{}: {}", file.string(), line, e.what()));
   }
-  if (result.empty())
-    throw input_error(
-      fmt::format("{}: expected a header such as "
-                  "scenario,nodes.count,round_time, and a row per measurement",
-                  file.string()));
   return result;
 }
 
