@@ -78,6 +78,7 @@ caps_sources(actors GROUP collectives
   protocols/groups/ring/butterfly_reducer.cpp
   protocols/groups/ring/chunk_codec.cpp
   protocols/groups/ring/compressed_allreduce.cpp
+  protocols/groups/ring/condensed_ring.cpp
   protocols/groups/ring/ring_allreduce.cpp
   protocols/groups/ring/ring_group.cpp
   protocols/groups/ring/ring_links.cpp
@@ -155,6 +156,7 @@ caps_sources(actors GROUP node
   links/delay_injector.cpp
   links/link_model.cpp
   links/ring_layout.cpp
+  links/ring_timing.cpp
   links/link_traffic.cpp
   links/node_grid.cpp
   node/batch_metrics.cpp

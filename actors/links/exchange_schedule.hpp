@@ -14,6 +14,8 @@
 
 namespace caps {
 
+struct ring_path;
+
 /// Determines which edges carry a message after each local step. An undirected
 /// edge exchanges in both directions after the same step. All nodes use the
 /// same schedule, so each knows when its neighbors send.
@@ -111,6 +113,9 @@ struct exchange_plan {
   bool loses_messages = false;
   /// For a protocol that forms a ring.
   ring_layout ring{};
+  /// The links of that ring, if a simulation is to compute the times of its
+  /// messages instead of sending them; otherwise null. See `condensed_ring`.
+  std::shared_ptr<const ring_path> condensed_ring{};
   /// Mean number of out-neighbors with all nodes present. It does not change
   /// when nodes leave or join.
   double mean_degree = 0;

@@ -8,6 +8,8 @@
 #include "models/tensor/random_state.hpp"
 #include "models/tensor/state_values.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <cmath>
 
@@ -83,6 +85,10 @@ link_traffic::duration link_traffic::draw_latency() {
 
 bool link_traffic::draw(double probability) {
   return probability > 0 && stream_.uniform() < probability;
+}
+
+random_stream link_stream(uint64_t seed, node_id from, node_id to) {
+  return random_stream{seed, from, fmt::format("link {}", to)};
 }
 
 } // namespace caps

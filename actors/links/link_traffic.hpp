@@ -68,4 +68,8 @@ private:
   duration longest_delay_{0};
 };
 
+/// Returns the random stream of the link from one node to another.
+/// @param seed the scenario's seed
+random_stream link_stream(uint64_t seed, node_id from, node_id to);
+
 } // namespace caps

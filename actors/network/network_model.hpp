@@ -52,6 +52,10 @@ public:
   /// connection from one node's host to another's, if there is one.
   std::optional<uint64_t> last_queued(node_id from, node_id to) const;
 
+  /// Moves the model to `now`, which may lie in its past.
+  /// @pre there is no `next_event`
+  void restart_at(duration now) noexcept { now_ = now; }
+
   /// Transmits until `now`.
   void advance(duration now);
 

@@ -309,6 +309,17 @@ public:
     return std::nullopt;
   }
 
+  /// Returns the bytes that the traffic counters would charge for a message.
+  virtual size_t bytes_of(node_id /*to*/, protocol_message /*content*/) {
+    return 0;
+  }
+
+  /// Returns how long a message would now wait for the simulated device.
+  virtual duration send_delay() { return {}; }
+
+  /// The `protocol_factory::synchronization_at` of the current step.
+  virtual int64_t synchronization() const { return 0; }
+
   /// Calls `protocol::process_timer` after `delay`.
   virtual void set_timer(duration delay) = 0;
 

@@ -4,6 +4,7 @@
 #include "actors/node/node_messenger.hpp"
 
 #include "actors/clock/virtual_scheduler.hpp"
+#include "actors/links/ring_path.hpp"
 #include "actors/node/message_projection.hpp"
 #include "actors/node/serialized_state.hpp"
 #include "actors/node/view_tracker.hpp"
@@ -80,12 +81,62 @@ message_stamp node_messenger::next_stamp() {
   return {config_.id, step, ++sequence_, static_cast<uint64_t>(step)};
 }
 
+/// If the sizes are unknown, fails the node here: the protocol might catch an
+/// exception.
+template <class Message>
+payload_sizes node_messenger::project(node_id to, Message& content) {
+  payload_sizes result;
+  if (environment_.projection)
+    status_.guarded([&] {
+      result = environment_.projection->project(config_.id, to, content);
+    });
+  return result;
+}
+
+template <class Message>
+void node_messenger::digest(Message& content) {
+  // The digest covers only the content. The stamp is recorded separately.
+  auto stamp = std::exchange(content.stamp, {});
+  if (auto running = events_.begin_digest())
+    running->take(content);
+  content.stamp = stamp;
+}
+
+size_t node_messenger::bytes_of(node_id to, protocol_message content) {
+  auto payload = project(to, content);
+  return message_size(system(), content) - payload.actual + payload.projected;
+}
+
+bool node_messenger::is_condensed(const protocol_message& content) const {
+  return environment_.communication.condensed_ring && !content.is_control()
+         && (content.kind == ring_lap_kind || content.kind == ring_hops_kind);
+}
+
+void node_messenger::transmit_condensed(node_id to, protocol_message content) {
+  auto number = [&](std::string_view name) {
+    const auto& all = content.body.scalars;
+    auto found = std::ranges::find(all, name, &message_field<double>::name);
+    return found != all.end() ? static_cast<uint64_t>(found->value) : 0;
+  };
+  auto bytes = number(hops_bytes_field);
+  duration arrival{number(hops_arrival_field)};
+  auto& link = *outbox_.find(to);
+  outbox_.count(link, bytes, number(hops_messages_field));
+  digest(content);
+  auto stamp = content.stamp;
+  auto message = caf::make_message(std::move(content));
+  if (!events_.pass(to, stamp, /*versioned=*/false, bytes, message))
+    outbox_.deliver_after(link, std::move(message), arrival - now());
+}
+
 template <class Message>
 void node_messenger::transmit(node_id to, Message content) {
   constexpr auto is_transfer = std::is_same_v<Message, state_transfer>;
   auto is_versioned = false;
   auto round = no_round;
   if constexpr (!is_transfer) {
+    if (is_condensed(content))
+      return transmit_condensed(to, std::move(content));
     is_versioned = content.has(protocol_message::versioned);
     if (const auto& body = content.body;
         config_.duties.has_data
@@ -93,18 +144,10 @@ void node_messenger::transmit(node_id to, Message content) {
       round = environment_.protocol->synchronization_at(content.stamp.step);
   }
   // With [target], count the bytes that the message would have for the large
-  // model that the run simulates. If they are unknown, fail the node here: the
-  // protocol might catch an exception.
-  payload_sizes payload;
-  if (environment_.projection)
-    status_.guarded([&] {
-      payload = environment_.projection->project(config_.id, to, content);
-    });
-  // The digest covers only the content. The stamp is recorded separately.
-  auto stamp = std::exchange(content.stamp, {});
-  if (auto digest = events_.begin_digest())
-    digest->take(content);
-  content.stamp = stamp;
+  // model that the run simulates.
+  auto payload = project(to, content);
+  digest(content);
+  auto stamp = content.stamp;
   auto link = outbox_.find(to);
   if (link == nullptr) {
     status_.fail(
@@ -164,7 +207,7 @@ void node_messenger::send(node_id to, protocol_message content) {
       throw error(fmt::format("cannot send a value of type '{}': register its "
                               "type id block with messages.add in the plugin",
                               message_kind(attachment)));
-  if (vector_bytes_)
+  if (vector_bytes_ && !is_condensed(content))
     check_message_limits(system(), content, *vector_bytes_);
   auto version = std::exchange(content.stamp, next_stamp()).version;
   if (content.has(protocol_message::versioned))
@@ -188,6 +231,10 @@ node_messenger::growth_of_average(const std::string& handler, int64_t numel) {
     result = environment_.projection->growth_of_average(handler, numel);
   });
   return result;
+}
+
+node_messenger::duration node_messenger::send_delay() {
+  return std::max(device_.backlog(now()), queue_time());
 }
 
 bool node_messenger::send_due() {

@@ -19,6 +19,8 @@
 
 namespace caps {
 
+struct payload_sizes;
+
 /// Sends a node's messages and sets its timers. Each message gets a stamp
 /// (sender, step and sequence number), is counted and traced for the recording,
 /// and then goes to the `outbox`.
@@ -99,6 +101,8 @@ public:
   void send(node_id to, protocol_message content);
   std::optional<double> growth_of_average(const std::string& handler,
                                           int64_t numel);
+  size_t bytes_of(node_id to, protocol_message content);
+  duration send_delay();
   void set_timer(duration delay);
   duration now() const { return events_.time() - started_; }
   caf::actor_system& system() noexcept;
@@ -118,6 +122,20 @@ private:
   /// Counts and traces a stamped message, and hands it to its link.
   template <class Message>
   void transmit(node_id to, Message content);
+
+  /// Whether a message belongs to a condensed ring, and so crosses no link.
+  bool is_condensed(const protocol_message& content) const;
+
+  /// Like `transmit`, for a message that `is_condensed`.
+  void transmit_condensed(node_id to, protocol_message content);
+
+  /// Records the digest of a message's content, if events are traced.
+  template <class Message>
+  void digest(Message& content);
+
+  /// With [target], returns the sizes of a message's tensors for both models.
+  template <class Message>
+  payload_sizes project(node_id to, Message& content);
 
   /// Transmits and removes the queued messages that are due by `time`.
   void send_until(duration time);

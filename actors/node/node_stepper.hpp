@@ -169,6 +169,14 @@ public:
                                           int64_t numel) override {
     return parts_.messenger.growth_of_average(handler, numel);
   }
+  size_t bytes_of(node_id to, protocol_message content) override {
+    return parts_.messenger.bytes_of(to, std::move(content));
+  }
+  duration send_delay() override { return parts_.messenger.send_delay(); }
+  int64_t synchronization() const override {
+    return parts_.environment->protocol->synchronization_at(
+      parts_.training.step());
+  }
   void set_timer(duration delay) override { parts_.messenger.set_timer(delay); }
   duration now() const override { return parts_.messenger.now(); }
   void count_missed(node_id from) override {

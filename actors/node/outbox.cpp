@@ -9,6 +9,7 @@
 #include "models/io/state_archive.hpp"
 #include "models/tensor/state_values.hpp"
 
+#include <caf/actor_clock.hpp>
 #include <caf/actor_system.hpp>
 #include <caf/scheduled_actor.hpp>
 #include <caf/send.hpp>
@@ -84,6 +85,18 @@ void outbox::deliver(const link& target, caf::message&& content, size_t bytes,
   if (partitioned_.empty() || !partitioned_.contains(target.to))
     route(target, std::move(content),
           {id_, target.to, bytes - repeated, {}, round}, bytes, may_be_lost);
+}
+
+void outbox::deliver_after(const link& target, caf::message&& content,
+                           std::chrono::nanoseconds delay) {
+  auto element = caf::make_mailbox_element(nullptr, caf::make_message_id(), {},
+                                           std::move(content));
+  if (delay.count() <= 0)
+    return target.handle->enqueue(std::move(element), owner_.context());
+  auto& clock = owner_.clock();
+  clock.schedule_message(clock.now() + delay,
+                         caf::actor_cast<caf::strong_actor_ptr>(target.handle),
+                         std::move(element));
 }
 
 void outbox::send_behind_data(node_id to, caf::message mark) {
@@ -214,7 +227,7 @@ void outbox::visit_links(state_visitor& visitor) {
 }
 
 link_traffic outbox::traffic_to(node_id to, const link_model& model) const {
-  return {model, random_stream{seed_, id_, fmt::format("link {}", to)}};
+  return {model, link_stream(seed_, id_, to)};
 }
 
 delay_injector_actor outbox::make_injector(node_id to,

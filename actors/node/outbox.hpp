@@ -86,12 +86,12 @@ public:
 
   std::span<link> all() noexcept { return links_; }
 
-  /// Adds a message to the traffic counters.
-  void count(link& target, size_t bytes) {
+  /// Adds messages of `bytes` in all to the traffic counters.
+  void count(link& target, size_t bytes, uint64_t messages = 1) {
     bytes_sent_ += bytes;
-    ++messages_sent_;
+    messages_sent_ += messages;
     target.bytes_sent += bytes;
-    ++target.messages_sent;
+    target.messages_sent += messages;
     target.is_late = false;
   }
 
@@ -112,6 +112,11 @@ public:
   ///   pays a host cost; `no_round` for none
   void deliver(const link& target, caf::message&& content, size_t bytes,
                size_t repeated, bool may_be_lost, int64_t round);
+
+  /// Like `deliver`, but past the simulated links, for a message whose `delay`
+  /// is already known.
+  void deliver_after(const link& target, caf::message&& content,
+                     std::chrono::nanoseconds delay);
 
   /// Sends a `flow_mark`, which arrives once the earlier messages to `to` have
   /// left. Neither latency nor faults apply to it.

@@ -322,6 +322,8 @@ struct ring_requirements {
   bool overlaps_backward_pass = false;
   /// Whether it needs edges between all nodes.
   bool is_butterfly = false;
+  /// Whether its all-reduce sends partial sums as they are.
+  bool sends_plain_sums = false;
 };
 
 /// Describes a protocol's rounds, for simulating host costs and for

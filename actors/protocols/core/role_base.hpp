@@ -305,6 +305,7 @@ private:
   friend class client_group;
   friend class client_model;
   friend class neighbor_group;
+  friend class condensed_ring;
   friend class ring_group;
   friend class ring_links;
   friend class ring_reducer;

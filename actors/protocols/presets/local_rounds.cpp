@@ -60,7 +60,7 @@ public:
     return allreduce_.collective != "neighbors";
   }
 
-  ring_requirements ring() const override { return allreduce_.requirements(); }
+  ring_requirements ring() const override { return on_ring().requirements(); }
 
   std::map<std::string, int64_t> fixed_options() const override {
     return forms_ring() ? on_ring().fixed_options(local_steps())

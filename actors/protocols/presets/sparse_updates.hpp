@@ -78,7 +78,9 @@ public:
 
 protected:
   explicit sparse_ring_factory(sparse_update_options defaults)
-    : updates_(std::move(defaults)) {}
+    : updates_(std::move(defaults)) {
+    ring_.only_gathers = true;
+  }
 
   sparse_update_options updates_;
 };

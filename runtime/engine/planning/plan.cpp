@@ -19,6 +19,7 @@
 #include "runtime/engine/planning/plan_checks.hpp"
 #include "runtime/engine/planning/privacy_plan.hpp"
 #include "runtime/engine/planning/result_plan.hpp"
+#include "runtime/engine/planning/ring_plan.hpp"
 #include "runtime/engine/planning/run_length.hpp"
 #include "runtime/engine/planning/target_plan.hpp"
 #include "runtime/engine/planning/task_device.hpp"
@@ -130,6 +131,7 @@ run_plan make_plan(loaded_scenario loaded, setup_phase* setup) {
                 std::move(facts),
                 std::move(scored),
                 std::move(metrics)};
+  plan.training.communication.condensed_ring = plan_condensed_ring(plan);
   follow_task_device(plan, locations);
   plan.findings = check_plan(plan, locations);
   return shortened_for_extrapolation(std::move(plan), locations);
@@ -150,6 +152,7 @@ run_plan with_speeds_of(run_plan plan, const scenario& changed) {
     plan.nodes[i].new_link = links.common;
     plan.nodes[i].compute = std::move(compute[i]);
   }
+  training.communication.condensed_ring = plan_condensed_ring(plan);
   return plan;
 }
 

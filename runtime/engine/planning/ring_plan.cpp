@@ -1,12 +1,13 @@
 // Orders the nodes of a ring all-reduce, so that the ring crosses slow links
 // rarely. Planning does this once, and only if the protocol asks for an order
 // by latency or for a hierarchical all-reduce. Otherwise the ring follows the
-// ids.
+// ids. Also decides whether a simulation condenses the ring's messages.
 
 #include "runtime/engine/planning/ring_plan.hpp"
 
 #include "actors/membership/view_graph.hpp"
 #include "runtime/engine/planning/network_plan.hpp"
+#include "runtime/engine/planning/plan.hpp"
 
 #include <algorithm>
 #include <map>
@@ -119,6 +120,43 @@ graph ring_graph(const ring_layout& layout, int64_t nodes) {
     for (auto to : edges[static_cast<size_t>(from)].out)
       add_edge(result, from, to);
   return result;
+}
+
+std::shared_ptr<ring_path> path_of_ring(const run_plan& plan) {
+  const auto& training = plan.training;
+  auto has_one_edge
+    = [](const node_config& node) { return node.out_neighbors.size() == 1; };
+  if (!plan.facts.is_ring || !std::ranges::all_of(plan.nodes, has_one_edge))
+    return nullptr;
+  auto result = std::make_shared<ring_path>();
+  result->network = training.network;
+  result->seed = training.seed;
+  result->is_disturbed = training.communication.loses_messages;
+  for (node_id id = 0; result->nodes.size() < plan.nodes.size();) {
+    const auto& node = plan.nodes[static_cast<size_t>(id)];
+    result->nodes.push_back(std::exchange(id, node.out_neighbors.front()));
+    auto found = node.links.find(id);
+    result->links.push_back(found != node.links.end() ? found->second
+                                                      : link_model{});
+    if (node.crash_at || result->links.back().duplicate > 0)
+      result->is_disturbed = true;
+  }
+  return result;
+}
+
+std::shared_ptr<const ring_path> plan_condensed_ring(const run_plan& plan) {
+  // A smaller ring has hardly more messages than a condensed one.
+  constexpr node_id nodes_min = 5;
+  const auto& training = plan.training;
+  // Elastic membership and unequal initial models need the nodes to exchange
+  // their replicas. Adaptive timeouts follow the time of single chunks.
+  if (plan.scenario.clock != "virtual" || training.nodes < nodes_min
+      || training.is_elastic || !training.shared_init
+      || training.communication.adaptive
+      || !training.protocol->ring().sends_plain_sums)
+    return nullptr;
+  auto path = path_of_ring(plan);
+  return path && !path->is_disturbed ? path : nullptr;
 }
 
 } // namespace caps

@@ -273,6 +273,9 @@ change_schedule::change_schedule(const std::string& scenario_text,
     auto network = plan_network(plan.scenario, nodes, original.locations,
                                 used_network.get());
     check_placement(*used_network, *network);
+    auto ring = path_of_ring(plan);
+    if (ring)
+      ring->network = network;
     changes_[change.after]
       = {plan.optimizers.inner ? nullptr : plan.training.optimizer,
          plan.training.rates,
@@ -282,7 +285,8 @@ change_schedule::change_schedule(const std::string& scenario_text,
          rules,
          network,
          plan.training.communication.loses_messages,
-         plan.training.communication.may_defer_small_updates};
+         plan.training.communication.may_defer_small_updates,
+         ring};
     if (plan.scenario.lr_schedule.factory()->make().spans_run())
       has_schedule_spanning_run_ = true;
     warnings_ = std::move(plan.findings.warnings);
@@ -334,6 +338,9 @@ void change_schedule::after(int64_t sequence,
       = change.may_defer_small_updates;
   }
   environment.updated_config = change.nodes;
+  if (auto& ring = environment.communication.condensed_ring;
+      ring && change.ring)
+    ring = change.ring;
   // A message that was lost before the change may still be awaited.
   environment.communication.loses_messages |= change.loses_messages;
 }

@@ -51,6 +51,8 @@ public:
     std::shared_ptr<const network_topology> network;
     bool loses_messages = false;
     bool may_defer_small_updates = true;
+    /// Null without a flat ring.
+    std::shared_ptr<const ring_path> ring{};
   };
 
   /// Builds a plan for each change.

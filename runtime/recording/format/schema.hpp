@@ -39,6 +39,7 @@ struct recording_table {
 /// - on a GPU: gpu (its name and CUDA libraries; see recorded_gpu.hpp)
 /// - with Python code: pytorch (the version of its executors)
 /// - after a resume or fork under other rounding: boundary (see rounding.hpp)
+/// - condensed_ring: present if its events are those of a `condensed_ring`
 /// - optional: preprocessing, data_digest (see `data_metadata`)
 /// - progress_unit: "epoch" (the default), "step" or "round": what the `epoch`
 ///   columns of `metric` and `snapshot` count

@@ -113,6 +113,8 @@ run_plan make_calibrated_plan(run_plan original, recording_file& file,
                               {}, with_sources_of(registry, calibrated));
   auto result = make_plan(std::move(loaded), setup);
   result.findings = std::move(original.findings);
+  // It continues the events of a real ring.
+  result.training.communication.condensed_ring.reset();
   return result;
 }
 

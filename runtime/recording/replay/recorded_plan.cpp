@@ -135,6 +135,8 @@ run_plan plan_without_events_of(recording_file& file,
                                         with_kept_sources(registry, path));
   check_node_count(file, loaded.scenario);
   auto plan = make_plan(std::move(loaded), setup);
+  if (!file.meta(condensed_ring_key)) // its events are single chunks
+    plan.training.communication.condensed_ring.reset();
   check_data_digest(plan, file.meta(data_digest_key).value_or(""), path);
   // A stored run of a compiled model may name its tensors as PyTorch does.
   auto plain = [](std::string_view layout) {

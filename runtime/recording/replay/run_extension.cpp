@@ -165,6 +165,8 @@ run_plan extended_plan(recording_file& file, const run_plan& plan,
         ? to_text(before.duration)
         : fmt::format("{} {}", std::max(before.steps, before.rounds), unit)));
   auto result = make_plan(std::move(loaded));
+  result.training.communication.condensed_ring
+    = plan.training.communication.condensed_ring;
   if (auto reason = schedule_obstacle(file, plan, result); !reason.empty())
     throw input_error(fmt::format("--set {}: cannot extend {}, because {}; {}",
                                   key, path, reason, start_anew));

@@ -91,6 +91,8 @@ recording_metadata recording_metadata_of(const run_plan& plan) {
     meta["duration"] = std::to_string(plan.training.times.duration.count());
   if (plan.training.times.has_interval())
     meta["interval"] = std::to_string(plan.training.times.interval.count());
+  if (plan.training.communication.condensed_ring)
+    meta[condensed_ring_key] = "true";
   meta["layout"] = layout_text(plan.training.layout());
   meta[outline_key] = plan.facts.outline.json();
   if (!plan.metrics.directions.empty())

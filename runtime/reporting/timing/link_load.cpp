@@ -4,6 +4,7 @@
 
 #include "runtime/reporting/timing/link_load.hpp"
 
+#include "actors/links/ring_path.hpp"
 #include "actors/network/tcp_model.hpp"
 
 #include <algorithm>
@@ -27,14 +28,15 @@ public:
   /// @pre messages are added in the order of their causes
   void add(const indexed_event& event) {
     const auto& route = network_.route(event.source, event.node);
+    auto messages = messages_in(event);
     // A message occupies its links from its sending until one latency before
     // its arrival.
     auto sent = events_.begin_of(event);
     auto begin = std::max(sent, start_);
     auto end = std::max(sent, event.time - route.latency);
-    if (end < begin)
+    if (end < begin || messages == 0)
       return;
-    auto bytes = wire_bytes(event, route);
+    auto bytes = wire_bytes(event, route, messages);
     if (sent < begin) // partly transferred before the network changed
       bytes
         *= static_cast<double>(end - begin) / static_cast<double>(end - sent);
@@ -57,9 +59,20 @@ public:
   }
 
 private:
+  /// Returns how many messages an event stands for. A condensed ring of n nodes
+  /// is formed in n hops, and then has 2 (n - 1) in each all-reduce.
+  int64_t messages_in(const indexed_event& event) {
+    const auto& kind = events_.kinds()[event.kind];
+    if (kind != ring_hops_kind)
+      return kind == ring_lap_kind ? 0 : 1;
+    auto nodes = network_.nodes();
+    return formed_.insert(event.node).second ? nodes : 2 * (nodes - 1);
+  }
+
   /// Returns the bytes that a message puts on its links, with packet headers
   /// and expected retransmissions.
-  double wire_bytes(const indexed_event& event, const edge_route& route) {
+  double wire_bytes(const indexed_event& event, const edge_route& route,
+                    int64_t messages) {
     if (std::exchange(cause_, event.cause) != event.cause)
       delivered_.clear();
     // `link.duplicate` copies a message after its transfer.
@@ -74,7 +87,8 @@ private:
     auto is_repeated
       = route.shared_host >= 0
         && !delivered_.emplace(route.shared_host, -1, event.digest).second;
-    return packetize(is_repeated ? 0 : event.bytes).wire_bytes
+    auto each = is_repeated ? 0 : event.bytes / static_cast<uint64_t>(messages);
+    return packetize(each).wire_bytes * static_cast<double>(messages)
            / (1 - route.packet_loss);
   }
 
@@ -82,6 +96,8 @@ private:
   recorded_network& network_;
   int64_t start_;
   std::map<link_id, double> bytes_;
+  /// The nodes that have completed the forming of a condensed ring.
+  std::set<node_id> formed_;
   uint32_t cause_ = indexed_event::no_event;
   /// The messages of `cause_` so far: the receiving host or node (the other is
   /// -1), and the digest.

@@ -19,9 +19,7 @@ public:
 
   bool forms_ring() const final { return true; }
 
-  ring_requirements ring() const final {
-    return ring_.allreduce.requirements();
-  }
+  ring_requirements ring() const final { return ring_.requirements(); }
 
   timing_traits timing() const override { return ring_.allreduce.timing(); }
 

@@ -16,6 +16,7 @@
 #include "actors/protocols/core/gradient_fields.hpp"
 #include "actors/protocols/core/group_sizes.hpp"
 #include "actors/protocols/core/state_table.hpp"
+#include "actors/protocols/groups/ring/condensed_ring.hpp"
 #include "models/training/gradient.hpp"
 
 #include <ATen/ops/empty_like.h>
@@ -257,6 +258,8 @@ void ring_group::launch() {
     return;
   const auto& own = operation_->own;
   missing_ = missing_in(own, owner_.node().parameters().layout());
+  if (!is_all_reduce(operation_->id.use) || !options_.sends_plain_sums())
+    links_.condensed().end();
   // Robust rules and most compressors cannot work on partial sums. They gather
   // all terms, and each node combines them itself.
   if (is_all_reduce(operation_->id.use))

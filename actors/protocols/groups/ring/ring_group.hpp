@@ -58,7 +58,7 @@ namespace caps {
 ///
 /// An all-reduce passes through `compressed_allreduce`, `bucketed_allreduce`,
 /// and `ring_reducer` or `butterfly_reducer`. `ring_replica` handles membership
-/// changes.
+/// changes. In a simulation, `condensed_ring` may stand in for the messages.
 class ring_group : public collective {
 public:
   /// Attaches the group to `owner`, which must outlive it.

@@ -7,6 +7,7 @@
 
 #include "actors/protocols/groups/ring/ring_links.hpp"
 
+#include "actors/protocols/groups/ring/condensed_ring.hpp"
 #include "models/io/state_archive.hpp"
 #include "models/optim/schedule.hpp"
 
@@ -24,7 +25,8 @@ constexpr int64_t ring_rounds_per_view = 1'000'000'000'000;
 
 } // namespace
 
-ring_links::ring_links(role_base& owner) : owner_(owner) {
+ring_links::ring_links(role_base& owner)
+  : owner_(owner), condensed_(std::make_unique<condensed_ring>(owner, *this)) {
   owner.declared_state().add("ring_sent", sent_, never_copied);
   owner.declared_state().add("ring_received", received_, never_copied);
   owner.declared_state().add("ring_exchanges", exchanges_with_all_,
@@ -32,6 +34,8 @@ ring_links::ring_links(role_base& owner) : owner_(owner) {
   owner.declared_state().add("ring_wait", wait_, never_copied);
   owner.declared_state().add("ring_operation_id", operation_, never_copied);
 }
+
+ring_links::~ring_links() = default;
 
 int64_t ring_links::distance(node_id from, node_id to) const {
   const auto& layout = owner_.node().communication().ring;
@@ -126,6 +130,20 @@ void ring_links::send(node_id to, const std::string& kind,
     owner_.post({to}, kind, first_round() + sent_[to]++,
                 with_percent(std::move(values)), /*best_effort=*/false,
                 {.tag = operation_.tag()});
+}
+
+int64_t ring_links::bytes_of(const std::string& kind,
+                             named_values values) const {
+  protocol_message post{.purpose = message_purpose::post,
+                        .kind = kind,
+                        .body = to_body(with_percent(std::move(values)))};
+  return static_cast<int64_t>(
+    owner_.node().bytes_of(successor(), std::move(post)));
+}
+
+int64_t ring_links::posts_to(node_id to) const {
+  auto found = sent_.find(to);
+  return found != sent_.end() ? found->second : 0;
 }
 
 void ring_links::receive(node_id from, std::string kind, continuation then) {

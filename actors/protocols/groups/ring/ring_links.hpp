@@ -6,9 +6,12 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <memory>
 #include <string>
 
 namespace caps {
+
+class condensed_ring;
 
 /// The field with the elapsed percentage of the run's duration; see
 /// `ring_links::percent`. It is absent for 0.
@@ -22,6 +25,10 @@ class ring_links {
 public:
   /// @param owner must outlive this object
   explicit ring_links(role_base& owner);
+  ~ring_links();
+
+  /// Stands in for the many messages of an operation in a simulation.
+  condensed_ring& condensed() noexcept { return *condensed_; }
 
   /// Whether a network partition keeps this node off the ring. `edges_among`
   /// marks such a node with a self weight of 0.
@@ -69,6 +76,12 @@ public:
     receive(predecessor(), std::move(kind), std::move(then));
   }
 
+  /// Returns the bytes that `send` would put on the link to the successor.
+  int64_t bytes_of(const std::string& kind, named_values values) const;
+
+  /// Returns how often `send` has sent to a node in this view.
+  int64_t posts_to(node_id to) const;
+
   /// Sends `values_for(id)` to each neighbor, and continues with one message of
   /// each, by ascending id. In a view, a kind uses either this or `send`.
   void
@@ -92,6 +105,7 @@ private:
   /// that of the next one.
   collective_id operation_;
   int64_t percent_ = 0;
+  std::unique_ptr<condensed_ring> condensed_;
 };
 
 } // namespace caps

@@ -124,6 +124,17 @@ bool ring_options::sends_sums() const {
              || compresses_sums());
 }
 
+bool ring_options::sends_plain_sums() const {
+  return !only_gathers && aggregation.is_mean() && !allreduce.rounds()
+         && (compression.none() || powersgd_rank(compression.factory()));
+}
+
+ring_requirements ring_options::requirements() const {
+  auto result = allreduce.requirements();
+  result.sends_plain_sums = sends_plain_sums();
+  return result;
+}
+
 std::map<std::string, int64_t>
 ring_options::fixed_options(int64_t local_steps) const {
   auto result = allreduce.fixed_options(local_steps);

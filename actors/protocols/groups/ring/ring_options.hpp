@@ -47,7 +47,7 @@ struct allreduce_options {
   /// Whether partial sums are rounded to a smaller format before they are sent.
   bool rounds() const { return dtype != "full"; }
 
-  /// For `protocol_factory::ring`.
+  /// For `protocol_factory::ring`; see also `ring_options::requirements`.
   ring_requirements requirements() const;
 
   /// For `protocol_factory::timing`.
@@ -81,6 +81,8 @@ struct ring_options {
   /// must end at tensor boundaries even if the compressor ignores tensors.
   int64_t fragments = 1;
   bool keeps_tensors_whole = false;
+  /// Whether the protocol calls only `ring_group::all_gather`.
+  bool only_gathers = false;
 
   /// Splits the parameters into consecutive fragments of about equal size.
   /// @throws input_error if there are too few parameters or tensors
@@ -93,6 +95,10 @@ struct ring_options {
   /// it gathers all terms and combines them in id order.
   bool sends_sums() const;
 
+  /// Whether it is an all-reduce that neither rounds nor omits any part of the
+  /// partial sums.
+  bool sends_plain_sums() const;
+
   /// Whether the terms must be updates (gradients or parameter changes) rather
   /// than parameters, because they are compressed, rounded or clipped.
   bool needs_updates() const {
@@ -101,6 +107,7 @@ struct ring_options {
   }
 
   /// For the functions of `protocol_factory` with these names.
+  ring_requirements requirements() const;
   std::map<std::string, int64_t> fixed_options(int64_t local_steps) const;
   std::vector<field_size> field_sizes() const;
 

@@ -7,6 +7,7 @@
 #include "actors/protocols/groups/ring/ring_reducer.hpp"
 
 #include "actors/protocols/core/gradient_fields.hpp"
+#include "actors/protocols/groups/ring/condensed_ring.hpp"
 #include "actors/protocols/groups/ring/ring_operation.hpp"
 
 #include <algorithm>
@@ -22,6 +23,7 @@ ring_reducer::ring_reducer(role_base& owner, ring_links& links,
     listener_(std::move(listener)) {
   owner.declare_message("ring_site_chunk");
   owner.on("ring.chunk", std::bind_front(&ring_reducer::receive, this));
+  owner.on("ring.mean", [this] { finish_condensed(); });
   owner.declared_state().add_visited(
     "ring_allreduce", std::bind_front(&ring_reducer::visit_state, this),
     never_copied);
@@ -45,13 +47,23 @@ allreduce_route ring_reducer::find_route() const {
 }
 
 void ring_reducer::start(allreduce_term term) {
+  codec_.begin(term);
+  if (links_.condensed().is_active()) {
+    stage_ = stage::condensed;
+    return links_.condensed().average(std::move(term), codec_, "ring.mean");
+  }
   auto route = find_route();
   position_across_sites_ = route.across_sites;
-  codec_.begin(term);
   missing_ = std::move(term.missing);
   own_abstentions_ = abstentions_ = term.abstains ? 1 : 0;
   continue_in_site(
     in_site_.start(std::move(term.values), route.in_site, route.slices));
+}
+
+void ring_reducer::finish_condensed() {
+  stage_ = stage::idle;
+  auto mean = links_.condensed().take_mean();
+  listener_.on_mean(std::move(mean.values), std::move(mean.missing));
 }
 
 void ring_reducer::reset() {
@@ -141,7 +153,7 @@ void ring_reducer::exchange(const ring_position& position,
 }
 
 void ring_reducer::receive(const event& result) {
-  if (!is_running())
+  if (!is_running() || stage_ == stage::condensed)
     throw input_error("invalid snapshot: no all-reduce awaits this chunk");
   if (result.received.empty()) { // this node is alone
     stage_ = stage::idle;
@@ -167,7 +179,7 @@ void ring_reducer::receive(const event& result) {
 
 void ring_reducer::visit_state(state_visitor& visitor) {
   visit_value(visitor, "stage", stage_);
-  if (!is_running())
+  if (!is_running() || stage_ == stage::condensed)
     return;
   visit_nested(visitor, "in_site", in_site_);
   if (stage_ != stage::in_site)

@@ -43,6 +43,8 @@ private:
     in_site,
     /// This node's slice of the site's sum travels around the ring of sites.
     across_sites,
+    /// `condensed_ring` stands in for the chunks.
+    condensed,
   };
 
   allreduce_route find_route() const;
@@ -53,6 +55,7 @@ private:
   chunk_place place_after(int64_t hops) const;
   void exchange(const ring_position& position, named_values values);
   void receive(const event& result);
+  void finish_condensed();
   void visit_state(state_visitor& visitor);
 
   role_base& owner_;

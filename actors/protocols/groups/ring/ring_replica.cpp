@@ -10,6 +10,7 @@
 #include "actors/node/message_projection.hpp"
 #include "actors/node/payload_tensor.hpp"
 #include "actors/protocols/core/group_sizes.hpp"
+#include "actors/protocols/groups/ring/condensed_ring.hpp"
 #include "messages/payload_chunks.hpp"
 #include "models/io/state_archive.hpp"
 #include "models/optim/outer_optimizer.hpp"
@@ -33,11 +34,15 @@ ring_replica::ring_replica(role_base& owner, ring_links& links,
   owner.on("ring.member", std::bind_front(&ring_replica::receive_member, this));
   owner.on("ring.replica",
            std::bind_front(&ring_replica::receive_update, this));
+  owner.on("ring.formed", [this] { finish_forming(); });
   owner.on("ring.catch_up", [this] { catch_up(); });
   owner.declared_state().add("ring_version", version_);
   owner.declared_state().add("ring_is_closed", is_closed_);
   auto visit_own = [this](state_visitor& visitor) {
-    visit_nested(visitor, "roster", roster_);
+    if (links_.condensed().is_planned())
+      assume_roster();
+    else
+      visit_nested(visitor, "roster", roster_);
     visit_value(visitor, "last_result", last_result_);
     visit_nested(visitor, "previous", previous_);
     visit_value(visitor, "is_in_phase", is_in_phase_);
@@ -99,9 +104,25 @@ void ring_replica::enter_ring() {
   if (is_in_phase_)
     own.stage = operation_ ? ring_member::activity::in_operation
                            : ring_member::activity::between_operations;
+  if (auto& condensed = links_.condensed(); condensed.is_active()) {
+    assume_roster();
+    return condensed.circulate("ring_member", own.to_values(), "ring.formed");
+  }
   roster_.members = {own};
   links_.send("ring_member", own.to_values());
   links_.receive("ring_member", "ring.member");
+}
+
+/// A condensed ring is formed only once, when all nodes start with the same
+/// replica. So its roster is known, and need be neither sent nor saved.
+void ring_replica::assume_roster() {
+  if (!roster_.members.empty())
+    return;
+  auto members = links_.condensed().members();
+  roster_.members.reserve(members.size());
+  for (auto id : members)
+    roster_.members.push_back(
+      {.id = id, .stage = ring_member::activity::between_operations});
 }
 
 void ring_replica::receive_member(const event& result) {

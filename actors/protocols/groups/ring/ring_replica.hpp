@@ -78,6 +78,7 @@ private:
     std::optional<ring_operation> operation{};
   };
 
+  void assume_roster();
   void receive_member(const event& result);
   void update_successor();
   void receive_update(const event& result);

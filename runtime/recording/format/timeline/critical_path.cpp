@@ -3,6 +3,7 @@
 
 #include "runtime/recording/format/timeline/critical_path.hpp"
 
+#include "actors/links/ring_path.hpp"
 #include "actors/observation/event_sink.hpp"
 #include "messages/base/errors.hpp"
 
@@ -175,7 +176,10 @@ void critical_path::add_message(uint32_t arrival, int64_t begin,
          && network->after() >= events_.number_of(message.cause))
     ++network;
   const auto& route = network->route(message.source, message.node);
-  auto transferred = std::max(begin, message.time - route.latency);
+  auto latency = events_.kinds()[message.kind] == ring_hops_kind
+                   ? network->allreduce_latency(message.node)
+                   : route.latency;
+  auto transferred = std::max(begin, message.time - latency);
   add(transferred, message.time, node_activity::latency);
   if (!is_simulated_ || route.uses_network || !route.links.empty())
     add(begin, transferred, node_activity::transfer);

@@ -70,6 +70,9 @@ recorded_network::recorded_network(const loaded_scenario& settings,
     topology_(plan_network(settings.scenario, std::ssize(file.nodes()),
                            settings.locations)),
     default_model_(with_mean_latency(settings.scenario.link)) {
+  for (const auto& node : file.nodes())
+    successors_.push_back(static_cast<node_id>(
+      node.neighbors.empty() ? node.id : node.neighbors.front()));
   const auto& overrides = settings.scenario.link_overrides;
   auto is_undirected = !overrides.empty() && has_undirected_graph(file);
   for (const auto& entry : overrides) {
@@ -87,6 +90,19 @@ const edge_route& recorded_network::route(node_id from, node_id to) {
   if (is_new)
     entry->second = make_route({from, to});
   return entry->second;
+}
+
+int64_t recorded_network::allreduce_latency(node_id to) {
+  auto next
+    = [&](node_id id) { return successors_.at(static_cast<size_t>(id)); };
+  auto latency_from = [&](node_id id) { return route(id, next(id)).latency; };
+  if (!lap_latency_) {
+    lap_latency_ = 0;
+    for (node_id id = 0; id < nodes(); ++id)
+      *lap_latency_ += latency_from(id);
+  }
+  // Its 2 (n - 1) hops are two laps without their first two edges.
+  return 2 * *lap_latency_ - latency_from(to) - latency_from(next(to));
 }
 
 std::string recorded_network::link_name(link_id link) const {

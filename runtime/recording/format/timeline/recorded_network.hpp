@@ -54,6 +54,13 @@ public:
   /// @pre both nodes exist
   const edge_route& route(node_id from, node_id to);
 
+  /// Returns the latency of the chain of chunks that ends an all-reduce at a
+  /// node. On a condensed ring, one message stands for that chain.
+  int64_t allreduce_latency(node_id to);
+
+  /// The number of nodes.
+  int64_t nodes() const noexcept { return std::ssize(successors_); }
+
   /// Return the name, and the capacity in bytes per second, of a route's link.
   std::string link_name(link_id link) const;
   double capacity(link_id link) const;
@@ -67,6 +74,10 @@ private:
   int64_t after_;
   std::shared_ptr<const network_topology> topology_;
   link_model default_model_;
+  /// Each node's first out-neighbor, or else the node itself.
+  std::vector<node_id> successors_;
+  /// The latency of one lap around the ring, once it is needed.
+  std::optional<int64_t> lap_latency_;
   std::map<edge, link_model> models_;
   /// The edges with their own limit; their ids follow those of `topology_`.
   std::vector<edge> limited_edges_;
