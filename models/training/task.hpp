@@ -261,6 +261,8 @@ struct loaded_task {
   /// The direction of each metric that declares one.
   std::map<std::string, bool> higher_is_better{};
   task_validation_set validation{};
+  /// The batch size that has proven safe for evaluations; 0 if none was tried.
+  int64_t evaluation_batch_size = 0;
 };
 
 } // namespace caps

@@ -49,7 +49,8 @@ set(executor_files
   data/overlap.py data/prefetch.py data/samplers.py data/shard_checks.py
   data/streams.py
   evaluation/__init__.py evaluation/accumulator.py
-  evaluation/evaluation_dry_run.py evaluation/whole_set.py
+  evaluation/evaluation_dry_run.py evaluation/footprint.py
+  evaluation/whole_set.py
   model/__init__.py model/adapters.py model/attributes.py model/buffers.py
   model/checkpoint.py model/guards.py model/inventory.py model/kept_views.py
   model/objective.py model/parameters.py model/parts.py model/roles.py

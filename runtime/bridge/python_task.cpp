@@ -123,15 +123,19 @@ public:
   }
 
   /// Evaluates a few samples with the initial weights, and adds the metrics'
-  /// directions and the warnings about them to `loaded`.
-  void try_evaluation(const std::string& split, int64_t batch_size,
+  /// directions, the warnings about them and the batch size to `loaded`.
+  void try_evaluation(const std::string& split, const scenario& scenario,
                       loaded_task& loaded) const {
-    constexpr int64_t max_batches = 32; // task.timeout applies to each
+    constexpr int64_t max_batches = 96; // task.timeout applies to each
     const auto& start = describe().start;
-    auto findings = query(
-      start.weights, start.buffers,
-      task_wire::try_evaluation{.split = split, .batch_size = batch_size},
-      max_batches);
+    auto findings
+      = query(start.weights, start.buffers,
+              task_wire::try_evaluation{
+                .split = split,
+                .batch_size = scenario.evaluation_batch_size,
+                .may_enlarge = scenario.evaluation_batch_setting == 0},
+              max_batches);
+    loaded.evaluation_batch_size = findings.batch_size;
     loaded.higher_is_better = std::move(findings.higher_is_better);
     for (const auto& text : findings.warnings)
       loaded.data.warnings.push_back(text);
@@ -310,7 +314,7 @@ loaded_task start_python_task(const scenario& scenario) {
     model->try_evaluation(description.test         ? "test"
                           : description.validation ? "validation"
                                                    : "train",
-                          scenario.evaluation_batch_size, result);
+                          scenario, result);
   data.node_sizes = description.train.node_sizes;
   if (!description.test)
     return result;

@@ -534,6 +534,8 @@ struct evaluation_findings {
   /// The direction of each metric that declares one.
   std::map<std::string, bool> higher_is_better{};
   std::vector<std::string> warnings{};
+  /// The batch size for evaluations.
+  int64_t batch_size = 0;
 };
 
 /// Evaluates a few samples before training.
@@ -542,6 +544,8 @@ struct try_evaluation {
   model_vectors model{};
   std::string split{};
   int64_t batch_size = 0;
+  /// Whether the reply may have a multiple of `batch_size`.
+  bool may_enlarge = false;
 };
 
 } // namespace caps::task_wire

@@ -629,10 +629,14 @@ loaded_scenario read_layers(std::string_view text, const std::string& origin,
       && result.scenario.seed != parent->seed)
     result.scenario.split_seed = parent->seed;
   // A task's model may be of any size. Only its training batches are known to
-  // fit in memory, so evaluations default to that batch size.
-  if (auto& parsed = result.scenario;
-      !parsed.task.python.empty() && parsed.batch_size > 0
-      && !result.locations.is_set("evaluation.batch_size"))
+  // fit in memory, until planning has tried larger ones.
+  auto& parsed = result.scenario;
+  auto has_task = !parsed.task.python.empty();
+  if (has_task && !result.locations.is_set("evaluation.batch_size"))
+    parsed.evaluation_batch_setting = 0;
+  if (parsed.evaluation_batch_setting > 0)
+    parsed.evaluation_batch_size = parsed.evaluation_batch_setting;
+  else if (has_task && parsed.batch_size > 0)
     parsed.evaluation_batch_size = parsed.batch_size;
   return result;
 }

@@ -483,10 +483,11 @@ void scenario::visit(scenario_visitor& visitor) {
       keys.integer(
         "test_samples", test_samples, at_least(0),
         "size of a fixed random subset of the test set to evaluate on; 0: all");
-      keys.integer("batch_size", evaluation_batch_size, at_least(1),
+      keys.integer("batch_size", evaluation_batch_setting, at_least(0),
                    "batch size of evaluations. With task.python, the default "
-                   "is training.batch_size, and the run warns if it finds that "
-                   "a metric depends on the batch size");
+                   "is 0: training.batch_size, or a multiple of up to 256 "
+                   "samples if that needs little memory and gives the same "
+                   "metrics");
       keys.integer("top_k", evaluation_top_k, at_least(1),
                    "k of the top-k accuracy");
       keys.boolean("mean_model", evaluation_mean_model,

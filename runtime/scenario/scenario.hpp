@@ -215,6 +215,9 @@ struct scenario {
   /// Rounds between measurements of the consensus distance; 0 for none.
   int64_t rounds_every = 0;
   int64_t test_samples = 0;
+  /// `evaluation.batch_size`, where 0 lets planning choose, and the size in
+  /// use.
+  int64_t evaluation_batch_setting = caps::evaluation_batch_size;
   int64_t evaluation_batch_size = caps::evaluation_batch_size;
   int64_t evaluation_top_k = 1;
   bool evaluation_mean_model = true;

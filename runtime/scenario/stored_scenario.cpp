@@ -8,6 +8,7 @@
 #include "runtime/scenario/input_locator.hpp"
 #include "runtime/scenario/reader.hpp"
 #include "runtime/scenario/scenario_upgrade.hpp"
+#include "runtime/scenario/toml_file.hpp"
 #include "runtime/scenario/writer.hpp"
 
 #include <nlohmann/json.hpp>
@@ -38,8 +39,16 @@ std::string resolve_beside(const std::string& stored, const std::string& own,
   if (stored == own)
     return own;
   registry.policy = trust_code_in(own);
-  return to_toml(
-    parse_recorded_scenario(stored, "scenario", {}, registry).scenario);
+  auto result
+    = parse_recorded_scenario(stored, "scenario", {}, registry).scenario;
+  // The size that planning chooses gives the same metrics as the one that it
+  // starts from.
+  if (parse_toml(own, "scenario")["evaluation"]["batch_size"] == 0
+      && result.evaluation_batch_setting
+           == (result.batch_size > 0 ? result.batch_size
+                                     : evaluation_batch_size))
+    result.evaluation_batch_setting = 0;
+  return to_toml(result);
 }
 
 } // namespace caps

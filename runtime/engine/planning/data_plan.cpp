@@ -163,6 +163,8 @@ task_plan plan_task(loaded_scenario& loaded) {
   result.validation = std::move(source.validation);
   result.optimizers = std::move(source.optimizers);
   result.directions = std::move(source.higher_is_better);
+  if (source.evaluation_batch_size > 0)
+    scenario.evaluation_batch_size = source.evaluation_batch_size;
   if (source.needs_float64)
     result.dtype = at::kDouble;
   if (source.privacy)

@@ -357,7 +357,7 @@ class Executor(RequestHandler):
         """Evaluates a few samples before training, to check the task's metrics."""
         source = self._splits[request.split]
         if isinstance(source, (StreamSplit, PrivateSplit)):  # these are never evaluated
-            return wire.EvaluationFindings({}, [])
+            return wire.EvaluationFindings({}, [], request.batch_size)
         self._vectors.read(request.model)
         read = functools.partial(self._evaluation_batch, request.split)
         dry_run = EvaluationDryRun(
@@ -365,7 +365,12 @@ class Executor(RequestHandler):
         )
         with catch_warnings():
             simplefilter("ignore")  # such as that a class has no samples
-            result = wire.EvaluationFindings(dry_run.directions(), dry_run.warnings())
+            result = wire.EvaluationFindings(
+                dry_run.directions(), dry_run.warnings(), request.batch_size
+            )
+            # The choice depends on the samples, so it would disclose private ones.
+            if request.may_enlarge and not result.warnings and self._privacy_level() == "none":
+                result.batch_size = dry_run.largest_batch_size()
             result.warnings += dry_run.unsaved_state_warnings(self._inventory.unsaved_state())
         self._guard.check(is_evaluation=True)
         return result

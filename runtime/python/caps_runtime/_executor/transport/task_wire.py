@@ -469,6 +469,7 @@ class WholeSetMetrics:
 class EvaluationFindings:
     higher_is_better: dict[str, bool]
     warnings: list[str]
+    batch_size: int
 
 
 @dataclass
@@ -476,3 +477,4 @@ class TryEvaluation:
     model: ModelVectors
     split: str
     batch_size: int
+    may_enlarge: bool
