@@ -304,8 +304,8 @@ private:
   friend class chunk_codec;
   friend class client_group;
   friend class client_model;
-  friend class neighbor_group;
   friend class condensed_ring;
+  friend class neighbor_group;
   friend class ring_group;
   friend class ring_links;
   friend class ring_reducer;
