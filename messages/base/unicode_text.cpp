@@ -16,7 +16,7 @@ namespace caps {
 namespace {
 
 // Each table is sorted, and each row starts with the characters to look up.
-#include "unicode_tables.inc"
+#include <unicode_tables.inc>
 
 using boost::locale::conv::utf_to_utf;
 
