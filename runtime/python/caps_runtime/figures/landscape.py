@@ -21,6 +21,7 @@ from matplotlib.lines import Line2D
 from matplotlib.ticker import MaxNLocator
 
 from .. import _files
+from .._csv_text import without_formula_guard
 from . import style
 from .picture import label
 
@@ -190,7 +191,9 @@ def main(arguments: Sequence[str]) -> None:
 
 def _read_csv(file: Path) -> pd.DataFrame:
     with _files.open_regular(file) as stream:
-        return pd.read_csv(stream, converters={"trajectory": str}, encoding_errors="replace")
+        return pd.read_csv(
+            stream, converters={"trajectory": without_formula_guard}, encoding_errors="replace"
+        )
 
 
 def _levels(low: float, high: float) -> np.ndarray:

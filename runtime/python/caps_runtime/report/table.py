@@ -11,6 +11,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Any, NamedTuple
 
+from .._csv_text import with_formula_guard
 from .formats import Format
 
 #: Characters that are likely in the name of a method or setting, and that pdfLaTeX does not read.
@@ -93,7 +94,7 @@ class Table:
         """Return the column keys and the values at full precision."""
         text = io.StringIO()
         writer = csv.writer(text, lineterminator="\n")
-        writer.writerow(column.key for column in self.columns)
+        writer.writerow(with_formula_guard(column.key) for column in self.columns)
         writer.writerows(
             [_exact(row.get(column.key)) for column in self.columns] for row in self.rows
         )
@@ -126,7 +127,7 @@ class Table:
 
 def markdown_text(text: str) -> str:
     """Escape `text` for a cell of a Markdown table."""
-    return re.sub(r"[|\\`*_<[]", r"\\\g<0>", text).replace("\n", " ")
+    return re.sub(r"[|\\`*_<[$~&]", r"\\\g<0>", text).replace("\n", " ")
 
 
 def latex_text(text: str) -> str:
@@ -159,4 +160,8 @@ def _display(column: Column, value: Any) -> str:
 
 
 def _exact(value: Any) -> Any:
-    return repr(float(value)).removesuffix(".0") if isinstance(value, float) else value
+    return (
+        repr(float(value)).removesuffix(".0")
+        if isinstance(value, float)
+        else with_formula_guard(value)
+    )

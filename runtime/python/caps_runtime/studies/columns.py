@@ -14,6 +14,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any, SupportsFloat
 
 from .. import _files
+from .._csv_text import without_formula_guard
 from .._errors import DataError
 from ..runs import Run
 
@@ -99,7 +100,7 @@ class RunColumns:
         file = self._folder / "protocol.csv"
         try:
             with _files.open_regular(file) as stream:
-                rows = pd.read_csv(stream, converters={"name": str, "of": str})
+                rows = pd.read_csv(stream, converters={"name": without_formula_guard, "of": str})
             rows = rows[rows["name"] == name].drop_duplicates(["node", "of", "at"], keep="last")
             bins, values = rows["at"].astype(float), rows["value"].astype(float)
         except (KeyError, ValueError) as error:

@@ -10,6 +10,7 @@ import pandas as pd
 
 from .. import _files
 from .._console import wrapped
+from .._csv_text import with_formula_guard
 from .._errors import printable
 from ..figures import style
 from ..report import page
@@ -29,7 +30,10 @@ def write(finished: Finished, queries: Queries) -> str:
     results = cell_results(finished)
     table = ResultTable(study, results)
     layout, remarks = table.layout(), _remarks(finished, results)
-    csv = table.statistics().to_csv(index=False, float_format=shortest)
+    cells = table.statistics().rename(columns=with_formula_guard)
+    texts = cells.select_dtypes(exclude=["number", "bool"]).columns
+    cells[texts] = cells[texts].map(with_formula_guard)
+    csv = cells.to_csv(index=False, float_format=shortest)
     _files.write(folder / "table.csv", csv)
     _files.write(folder / "table.md", printable(table.markdown()))
     _files.write(folder / "table.tex", printable(layout.latex()))

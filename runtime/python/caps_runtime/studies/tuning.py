@@ -10,6 +10,7 @@ from collections.abc import Iterable
 from statistics import fmean
 from typing import Any
 
+from .._csv_text import with_formula_guard
 from .definition import Candidate, Cell, Study, value_text
 from .trial import Trial
 
@@ -113,7 +114,6 @@ def trials_csv(study: Study, searches: Iterable[Search]) -> str:
             )
     text = io.StringIO()
     columns = dict.fromkeys(["method", "setting", *keys, *rows[0]])
-    writer = csv.DictWriter(text, columns, lineterminator="\n")
-    writer.writeheader()
-    writer.writerows(rows)
+    lines = [list(columns), *([row.get(column) for column in columns] for row in rows)]
+    csv.writer(text, lineterminator="\n").writerows(map(with_formula_guard, line) for line in lines)
     return text.getvalue()
