@@ -7,6 +7,7 @@ training happens in the `caps_runtime` executable, which this module starts as a
 from __future__ import annotations
 
 import ast
+import errno
 import itertools
 import json
 import os
@@ -20,9 +21,10 @@ from functools import cached_property
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from . import _pickled, _private_tasks, _program, _scenario
+from . import _files, _pickled, _private_tasks, _program, _scenario
 from ._callbacks import Callback, CallbackServer
-from ._errors import InputError, RunError, with_trust_hint
+from ._errors import DataError, InputError, RunError, printable, with_trust_hint
+from ._executor import linux
 from .cursor import Cursor
 from .task import Task
 from .viewer import Viewer
@@ -474,6 +476,18 @@ def _new_folder(name: str) -> Path:
             folder = Path("runs", f"{stem}-{next(suffixes)}")
 
 
+def _remote_lock_holder(folder: Path) -> str | None:
+    """Return the other host that is writing to `folder`, if any; see directory_lock.hpp."""
+    with suppress(DataError, ValueError), _files.open_regular(folder / ".caps-lock") as file:
+        boot, host = file.read(255).decode().split()
+        try:
+            if linux.boot_id() not in ("", boot):
+                os.lockf(file.fileno(), os.F_TEST, 0)
+        except OSError as error:
+            return printable(host) if error.errno in (errno.EACCES, errno.EAGAIN) else None
+    return None
+
+
 def _read_only_uri(recording: Path) -> str:
     """Return a URI that opens an untrusted recording read-only, as recording_file.cpp does.
 
@@ -485,6 +499,11 @@ def _read_only_uri(recording: Path) -> str:
     # Without a log to read, SQLite can treat the file as immutable, and opens no side file.
     if not all(file.is_file() and file.stat().st_size for file in (target, log)):
         return f"{uri}&immutable=1"
+    if host := _remote_lock_holder(target.parent):
+        raise RunError(
+            f"{recording}: is being written on host {host}, and SQLite cannot share it between "
+            "hosts; read it there, or wait for the run to end"
+        )
     for suffix in ("-wal", "-shm", "-journal"):
         with suppress(FileNotFoundError):
             entry = os.lstat(f"{target}{suffix}")

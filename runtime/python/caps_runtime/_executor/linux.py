@@ -26,6 +26,13 @@ _MADV_POPULATE_READ = 22
 _UNCOPIED_PAGES = bytes(flags for flags in range(256) if flags < 0x40 or flags & 0x20)
 
 
+def boot_id() -> str:
+    """Identifies the running kernel, which containers on one machine share; empty if unknown."""
+    with contextlib.suppress(OSError), open("/proc/sys/kernel/random/boot_id") as file:
+        return file.read().strip()
+    return ""
+
+
 def die_with_parent(parent: int, by: signal.Signals) -> None:
     """Asks the kernel to send the signal `by` when the thread that forked this process ends."""
     ctypes.CDLL(None).prctl(_PR_SET_PDEATHSIG, ctypes.c_ulong(by))
