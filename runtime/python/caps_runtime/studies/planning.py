@@ -26,6 +26,9 @@ from .trial import Trial, TrialFiles
 
 #: Tuning holds out one in this many training samples, unless the scenario has a validation set.
 _SAMPLES_PER_VALIDATION_SAMPLE = 10
+#: Keys of [data] that stored runs may lack. Each has its dataset (None for all), its default, and
+#: the value that such a run had in effect. A study keeps that value, so that its runs are alike.
+_EARLIER_DATA_RULES = {"split_seed": (None, 1, -1), "spellings": ("csv", "check", "exact")}
 
 
 @dataclass(frozen=True)
@@ -171,13 +174,20 @@ class Planner:
         return [split]
 
     @functools.cached_property
-    def _splits_by_run(self) -> bool:
-        """Whether the folder has runs that hold out samples by their own seed, as all then do."""
+    def _earlier_rules(self) -> set[str]:
+        """The keys of `_EARLIER_DATA_RULES` whose earlier rule some run in the folder follows."""
+        keys = set()
         for file in self.folder.glob("**/seed-*/scenario.toml"):
             with suppress(DataError, ValueError):  # such a run is repeated
-                if _split_seed(_files.read_text(file)) == -1:
-                    return True
-        return False
+                data = _data_of(_files.read_text(file))
+                keys |= {
+                    key
+                    for key, (dataset, _, earlier) in _EARLIER_DATA_RULES.items()
+                    if data
+                    and dataset in (None, data.get("name"))
+                    and data.get(key, earlier) == earlier
+                }
+        return keys
 
     def _trial(
         self, cell: Cell, settings: tuple[str, ...], seed: int, path: str
@@ -186,12 +196,14 @@ class Planner:
         title = json.dumps(f"{self.study.name} {cell.name}", ensure_ascii=False)
         settings = (f"name={title}", *settings, f"seed={seed}")
         scenario = self.queries.scenario(cell.base, settings)
-        if (
-            self._splits_by_run
-            and "data.split_seed" not in assigned_values(settings)
-            and _split_seed(scenario["toml"]) == 1  # the default
-        ):
-            settings = (*settings, "data.split_seed=-1")
+        if kept := [
+            f"data.{key}={json.dumps(earlier)}"
+            for key, (_, default, earlier) in _EARLIER_DATA_RULES.items()
+            if key in self._earlier_rules
+            and f"data.{key}" not in assigned_values(settings)
+            and _data_of(scenario["toml"]).get(key) == default
+        ]:
+            settings = (*settings, *kept)
             scenario = self.queries.scenario(cell.base, settings)
         trial = Trial(
             name=f"{cell.name} seed {seed}",
@@ -208,10 +220,10 @@ class Planner:
         return trial, scenario
 
 
-def _split_seed(scenario: str) -> int | None:
-    """Return `data.split_seed` of a resolved scenario; -1 if it was stored without that key."""
+def _data_of(scenario: str) -> dict[str, Any]:
+    """Return the table [data] of a resolved scenario; empty if it has none."""
     data = tomllib.loads(scenario).get("data")
-    return data.get("split_seed", -1) if isinstance(data, dict) else None
+    return data if isinstance(data, dict) else {}
 
 
 @contextmanager
