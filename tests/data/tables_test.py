@@ -1,12 +1,14 @@
 """Compares the table reader with pandas."""
 
 import csv
+import unicodedata
 from itertools import product
 
 import numpy as np
 import pandas as pd
 from numpy.testing import assert_allclose, assert_array_equal
 
+from saved_forms import saved_forms
 from support import RAW, ReaderTest, standardize
 
 
@@ -66,8 +68,11 @@ class Tables(ReaderTest):
                 ("a,y\n0,1,p\n", ":2: has 3 fields"),
                 ('a,y\n"1"2,p\n', ":2: misplaced quote"),
                 ("a,a,y\n1,2,p\n", "duplicate column"),
-                (",a,y\n0,1,p\n", '"Unnamed: 0" to data.drop_columns'),
-                ("a;y\n1;p\n", "data.delimiter"),
+                (",a,y\n0,1,p\n0,2,q\n", '"Unnamed: 0" to data.drop_columns'),
+                ("a|y\n1|p\n", "data.delimiter"),
+                ("kg, net;y\n1,5;p\n", ":1: the delimiter is ambiguous"),
+                ('a,y\n"1,500",p\n2,q\n', ":2: a: expected a number, found '1,500', which may"),
+                ("a,y\n1\n2,p\n3,q\n4,p\n", ":2: has 1 fields"),
                 ("a,y\n1,0\n2,\n3,1\n", ":3: y: missing label"),
                 ("a,y\n1,p\nNA,q\n", ":3: a: missing value"),
                 ("a,y\n1,p\ninf,q\n", ":3: a: expected a finite number"),
@@ -75,6 +80,56 @@ class Tables(ReaderTest):
             path = self.write("t.csv", text)
             pd.read_csv(path)
             self.assert_refused(path, message)
+
+    def test_saved_forms_give_the_clean_result(self):
+        frame = pd.DataFrame({"a": self.random.normal(size=12).round(4), "city": [*"bca"] * 4,
+                              "user": range(12), "y": ["no", "yes"] * 6})
+        options = dict(label="y", categorical=["city"], client_id="user")
+        clean = self.load(self.splits(frame.to_csv(index=False)), **options)
+        for name, text in saved_forms(frame.astype({"user": float})).items():
+            for test in text, frame.to_csv(index=False):
+                with self.subTest(name):
+                    data = self.load(self.splits(text, test), **options)
+                    self.assertEqual(data.train.digest, clean.train.digest)
+                    self.assertEqual(data.test.digest, clean.test.digest)
+                    self.assertEqual(data.warnings, "")
+
+    def test_spaces_and_unicode_forms_make_no_difference(self):
+        def classes(labels, **options):
+            text = "a,b,y\n" + "".join(f'1,"{label}","{label}"\n' for label in labels)
+            data = self.load(self.splits(text), categorical=["b"], **options)
+            self.assertEqual(data.columns[1].categories, data.class_names)
+            return data.class_names
+
+        self.assertEqual(classes(["no", " no", "no\xa0", "\u3000no\u200b"]), ["no"])
+        self.assertEqual(classes(["no", "no "], spellings="exact"), ["no", "no "])
+        self.assertEqual(classes(["No", "no", "ÉTÉ", "e\u0301té"], spellings="ignore_case"),
+                         ["no", "été"])
+        # Letters with accents in any order, Hangul, and characters that never compose.
+        alphabet = [*"aeoAuéệåÅωᾴガかक़가각", *"\u0301\u0302\u0323\u0328\u0345\u3099\u093c",
+                    *"\u1100\u1161\u11a8\u212b\u0b47\u0b3e\u0344"]
+        labels = ["".join(self.random.choice(alphabet, size=4)) for _ in range(300)]
+        self.assertEqual(classes(labels, spellings="match_case"),
+                         sorted({unicodedata.normalize("NFC", label) for label in labels}))
+
+    def test_case_is_ambiguous_unless_declared(self):
+        for first, second in ("no", "No"), ("été", "ÉTÉ"), ("new york", "new\xa0 york"):
+            folder = self.splits(f"a,y\n1,{first}\n2,{second}\n3,x\n")
+            self.assert_refused(folder, f'train.csv:3: y: the labels "{first}" and')
+            self.assertEqual(len(self.load(folder, classes=3).class_names), 3)
+        folder = self.splits("g,y\nAa,0\nAA,1\n", "g,y\naa,0\n")
+        self.assert_refused(folder, 'the categories "Aa" and "AA"', categorical=["g"])
+        folder = self.splits("g,y\nx,0\nz,1\n", "g,y\nX,0\n")
+        self.assert_refused(folder, 'test.csv:2: g: the categories "x" and "X"', categorical=["g"])
+
+    def test_errors_about_huge_rows_are_short(self):
+        for text, message in [
+                ("," * 1_000_000, ":1: a row may have at most 1000000 fields"),
+                ("a,y\n" + "x" * 10**6 + ",p\n1,q\n", "xxx...'"),
+                ("x" * 10**6 + ",y\nNA,p\n", "xxx...: missing value")]:
+            error = self.request(self.splits(text), {}).error
+            self.assertIn(message, error)
+            self.assertLess(len(error), 500)
 
     def test_encodings_and_missing_values(self):
         folder = self.splits(
@@ -113,6 +168,7 @@ class Tables(ReaderTest):
                 ("id,a,y\n" + "".join(f"{-row}.0,1,{row // 6}\n" for row in range(12)),
                  "row index"),
                 ("a,y\n" + "".join(f"1,{row + 5}\n" for row in range(30)), "data.regression"),
+                ("a,y\n" + "1,p\n2,q\n" * 10 + "30,Total\n", "if it holds totals, remove line 22"),
                 ("a,y\n1,0\n2,1\n3,-\n", "mix numbers and text")]:
             self.assertIn(message, self.load(self.splits(text)).warnings)
         train = "a,y\n1,no\n2,yes\n"

@@ -67,6 +67,8 @@ caps_pytest_folder(methods
   allreduce allreduce_variants caps_study collectives compressor_defaults dsgd
   event_loop feature_table federated idle_clients
   low_communication objective per_tensor primal_dual protocol_defaults ringmaster robust)
+caps_pytest_folder(inputs
+  cluster_setups saved_tables)
 caps_pytest_folder(networks
   backpressure devices edge_list network real_network slow_transfers transport)
 caps_pytest_folder(recordings

@@ -165,7 +165,7 @@ def test_warnings(sandbox, trace, message):
     ("trace", "message"),
     [
         ("time,event,node", "1: expected rows"),
-        ("0,add,a 1,add", "2: expected a time, add or remove, and a node"),
+        ("0,add,a 1,add", "2: has 2 fields, expected 3"),
         ("5s,add,a", "1: '5s' is not a valid time"),
         ("nan,add,a", "1: 'nan' is not a valid time"),
         ("5,add,a 4,add,b", "2: time 4 is before that of line 1"),

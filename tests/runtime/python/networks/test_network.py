@@ -358,7 +358,7 @@ def test_invalid_keys(box, text, error):
         ("from,to,latency\n0,1,5ms\n0,2,5ms\n", "m.csv:3: no row connects '1' and '2'"),
         ("from,to,latency\n0,1,5ms\n0,1,6ms\n", "m.csv:3: line 2 already describes"),
         ("from,to,delay\n0,1,5ms\n", "m.csv:1: unknown column 'delay'"),
-        ("from,to,latency\n0,1\n", "m.csv:2: expected 3 fields, found 2"),
+        ("from,to,latency\n0,1\n", "m.csv:2: has 2 fields, expected 3"),
         ("", "m.csv:1: expected a header"),
     ],
 )
