@@ -141,6 +141,7 @@ nav:
           - Training recipes: runtime/docs/reference/recipe_rules.md
           - Launched programs: runtime/docs/reference/launch_rules.md
           - Data: runtime/docs/reference/data_rules.md
+          - CSV files: runtime/docs/reference/tables.md
       - Measurements:
           - Study results: runtime/docs/reference/study_results.md
           - Reproductions: runtime/docs/reference/reproductions.md
