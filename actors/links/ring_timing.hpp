@@ -35,15 +35,15 @@ struct ring_traffic {
 /// Computes when the nodes of a ring complete an operation, without sending its
 /// messages. It applies its own `link_traffic` and `network_model`, with the
 /// seeds of the run's. So the times are those of real messages, as long as the
-/// links carry nothing else.
+/// links carry nothing else. Only if all connections of a network are alike and
+/// have reached a steady pace does it extrapolate the remaining hops.
 class ring_timing {
 public:
   using duration = std::chrono::nanoseconds;
 
   /// Returns when each rank has got its last message, and keeps the state of
   /// the links for the next operation.
-  std::vector<duration> complete(const ring_path& path,
-                                 const ring_traffic& traffic);
+  std::vector<duration> complete(const ring_path& path, ring_traffic traffic);
 
   /// @throws input_error if the restored state is invalid
   void visit_state(state_visitor& visitor, const ring_path& path);
@@ -61,6 +61,9 @@ private:
   std::optional<network_model> network_;
   /// When each rank's last message has left its host.
   std::vector<duration> departures_;
+  /// The time of all hops that were extrapolated. The clock of the models is
+  /// behind by it, or their connections would seem to have been idle.
+  duration skipped_{0};
 };
 
 } // namespace caps
