@@ -64,7 +64,7 @@ caps_pytest_folder(faults
 caps_pytest_folder(generated
   feature_pairs generated)
 caps_pytest_folder(methods
-  allreduce allreduce_variants caps_study collectives compressor_defaults dsgd
+  allreduce allreduce_variants caps_study collectives compressor_defaults condensed_ring dsgd
   event_loop feature_table federated idle_clients
   low_communication objective per_tensor primal_dual protocol_defaults ringmaster robust)
 caps_pytest_folder(inputs
@@ -81,7 +81,7 @@ caps_pytest_folder(security
   approval client_independence noise non_interference policy privacy private_data
   private_runs sensitivity)
 caps_pytest_folder(training
-  compiled_models data_loading evaluation federated_data gpt gradients held_out
+  compiled_models data_loading evaluation evaluation_batches federated_data gpt gradients held_out
   loss_scaling metrics
   learning_rates steps stopping task_optimizers task_semantics tensor_policies)
 caps_pytest_folder(training
