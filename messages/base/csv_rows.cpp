@@ -24,6 +24,10 @@ namespace {
 /// No name or number is longer, so errors can quote any field.
 constexpr size_t value_bytes_max = 1000;
 
+bool is_missing_value(std::string_view field) {
+  return field.empty() || std::ranges::contains(missing_value_texts, field);
+}
+
 /// Returns the one of `absent` that a column seems to be meant for, because it
 /// is a misspelling or contains that name, as "Uplink (Mbit/s)" does.
 std::string intended_column(std::string key,
@@ -123,16 +127,23 @@ bool csv_rows::has(std::string_view column) const {
 }
 
 void csv_rows::for_each(const std::function<void()>& read_row) {
-  if (table_.rows() == 0)
-    fail("expected rows after the header");
+  auto has_rows = false;
   for (row_ = 0; row_ < table_.rows(); ++row_) {
+    // pandas and R save an empty row with its index and missing values.
+    if (std::ranges::all_of(positions_, [this](size_t c) {
+          return is_missing_value(table_.field(row_, c));
+        }))
+      continue;
     line_ = table_.line(row_);
+    has_rows = true;
     try {
       read_row();
     } catch (const input_error& e) {
       fail(e.what());
     }
   }
+  if (!has_rows)
+    fail("expected rows after the header");
 }
 
 std::string_view csv_rows::operator[](std::string_view column) const {
@@ -149,7 +160,7 @@ std::string_view csv_rows::operator[](std::string_view column) const {
 
 std::string csv_rows::value(std::string_view column) const {
   std::string text{(*this)[column]};
-  if (std::ranges::contains(missing_value_texts, text))
+  if (is_missing_value(text))
     return {};
   if (parse_number<double>(text) == std::numeric_limits<double>::infinity())
     return "inf";

@@ -191,8 +191,11 @@ void table_split::select_rows() {
     required.insert(required.end(), features_.begin(), features_.end());
   std::vector<int64_t> dropped_lines;
   for (size_t row = 0; row < table_.rows(); ++row) {
-    auto gap = std::ranges::find_if(
-      required, [&](size_t c) { return value(row, c).empty(); });
+    auto is_missing = [&](size_t c) { return value(row, c).empty(); };
+    // pandas and R save an empty row with its index and missing values.
+    if (is_missing(label_) && std::ranges::all_of(features_, is_missing))
+      continue;
+    auto gap = std::ranges::find_if(required, is_missing);
     if (gap == required.end())
       rows_.push_back(row);
     else if (options_.missing != "error")
