@@ -47,8 +47,7 @@ struct gpu_usage {
   std::string description{};
   /// The most memory that PyTorch has reserved there so far.
   int64_t peak_bytes = 0;
-  /// Why the task does not run within the runtime's process, if anything
-  /// prevents that.
+  /// Why the steps do not run as CUDA graphs; empty if nothing is known.
   std::string obstacle{};
 };
 

@@ -59,7 +59,7 @@ void python_executor_pool::run(const std::string& kind,
   auto& taken = acquire(kind, affinity);
   auto release = c10::make_scope_exit([&] {
     std::lock_guard lock{mutex_};
-    taken.is_busy = false;
+    --taken.jobs;
     released_.notify_all();
   });
   try {
@@ -76,8 +76,11 @@ void python_executor_pool::attempt(slot& taken, const job_function& job) {
     auto executor = executor_in(taken);
     auto discard = [&] {
       std::lock_guard lock{mutex_};
-      taken.executor.reset();
+      if (taken.executor == executor)
+        taken.executor.reset();
     };
+    executor->take_turn();
+    auto end = c10::make_scope_exit([&] { executor->end_turn(); });
     try {
       if (!failed_passes.empty())
         executor->call(task_wire::skip_passes{failed_passes});
@@ -105,7 +108,10 @@ python_executor_pool::executor_in(slot& taken) {
   lock.unlock();
   auto started = start_executor(taken.index);
   lock.lock();
-  return taken.executor = started;
+  // The jobs of a lost embedded executor get here at the same time.
+  if (taken.executor == nullptr)
+    taken.executor = started;
+  return taken.executor;
 }
 
 std::shared_ptr<python_executor>
@@ -128,21 +134,21 @@ python_executor_pool::slot*
 python_executor_pool::find_free(const std::string& kind,
                                 std::optional<int64_t> affinity) {
   auto count = std::min(slots_.size(), limit_);
-  // An optimizer's step is shorter than the copies to another GPU.
-  if (auto& first = slots_.front(); kind == "optimizer"
-                                    && first.executor != nullptr
-                                    && first.executor->is_embedded())
-    return first.is_busy ? nullptr : &first;
+  // The embedded executor takes many jobs at once, and needs no copies.
+  if (const auto& first = slots_.front().executor;
+      first != nullptr && first->is_embedded()
+      && (count == 1 || first->lanes() > 1 || kind == "optimizer"))
+    return &slots_.front();
   // A job with a slot of its own waits for that, even if others are free.
   if (affinity) {
     auto home = homes_.emplace(*affinity, homes_.size() % count).first->second;
-    return slots_[home].is_busy ? nullptr : &slots_[home];
+    return slots_[home].jobs > 0 ? nullptr : &slots_[home];
   }
   // Starting an executor is slow. So prefer a free slot whose executor is
   // running, then any free slot, and only then add a slot.
   slot* result = nullptr;
   for (size_t i = 0; i < count; ++i)
-    if (!slots_[i].is_busy
+    if (slots_[i].jobs == 0
         && (result == nullptr || result->executor == nullptr))
       result = &slots_[i];
   return result == nullptr && count < limit_
@@ -159,7 +165,7 @@ python_executor_pool::acquire(const std::string& kind,
     released_.wait(lock);
   if (auto loss = losses_.find(kind); loss != losses_.end())
     throw loss->second;
-  result->is_busy = true;
+  ++result->jobs;
   return *result;
 }
 

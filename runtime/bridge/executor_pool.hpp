@@ -21,7 +21,8 @@ namespace caps {
 /// executors as needed. Thread-safe.
 ///
 /// If the first executor is embedded, its GPU has the nodes' vectors. Each
-/// other GPU gets one forked executor.
+/// other GPU gets one forked executor, which helps only if the steps are so
+/// large that they do not run side by side in lanes.
 class python_executor_pool {
 public:
   using job_function = std::function<void(python_executor&)>;
@@ -37,7 +38,7 @@ public:
   /// limit.
   void reserve(size_t count);
 
-  /// Calls `job` with a free executor. If the executor exits, the
+  /// Calls `job` in its turn at an executor. If the executor exits, the
   /// job is repeated with a new one (see `retry_on_executor_exit`), so an
   /// interrupted job must leave its inputs unchanged. It is also repeated after
   /// a `failed_pass_error`.
@@ -66,7 +67,8 @@ private:
     size_t index = 0;
     /// Null if it has yet to be started, or was lost.
     std::shared_ptr<python_executor> executor;
-    bool is_busy = false;
+    /// Only an embedded executor has several at a time.
+    int jobs = 0;
   };
 
   /// @throws input_error if the new executor builds a different task

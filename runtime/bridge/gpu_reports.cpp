@@ -42,7 +42,7 @@ void note_task_gpu(const std::string& description, int64_t peak_bytes,
     reports.obstacle = obstacle;
 }
 
-std::string embedding_obstacle() {
+std::string graph_obstacle() {
   auto& reports = own_gpu_reports();
   std::lock_guard lock{reports.mutex};
   return reports.obstacle;

@@ -13,8 +13,8 @@ namespace caps {
 void note_task_gpu(const std::string& description, int64_t peak_bytes,
                    const std::string& obstacle);
 
-/// Why a task on a GPU does not run within this process; otherwise empty.
-std::string embedding_obstacle();
+/// Why the task's steps do not run as CUDA graphs; empty if nothing is known.
+std::string graph_obstacle();
 
 /// Describes the GPU of the task's executors, or else that of the built-in
 /// models, as in "NVIDIA H200, CUDA 13.0, cuDNN 9.19.0". Empty on the CPU.

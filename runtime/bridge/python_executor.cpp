@@ -7,6 +7,8 @@
 
 #include "messages/base/checked_arithmetic.hpp"
 
+#include <ATen/ops/empty.h>
+#include <c10/core/Event.h>
 #include <c10/core/impl/DeviceGuardImplInterface.h>
 #include <c10/util/accumulate.h>
 
@@ -51,7 +53,8 @@ python_executor::python_executor(const python_executor_config& config,
         embeddable_python{loaded_.python_program, loaded_.python_library},
         config.sources));
     loaded_ = channel_->call_while_active(load, timeout_);
-    heap_ = std::make_shared<device_heap>(c10::Device{loaded_.device});
+    device_ = c10::Device{loaded_.device};
+    heap_ = std::make_shared<device_heap>(device_);
   }
   // Describing takes up to this many forward passes.
   constexpr int dry_run_passes = 10;
@@ -71,6 +74,39 @@ python_executor::python_executor(const python_executor_config& config,
 
 std::chrono::nanoseconds python_executor::time_limit(int64_t batches) const {
   return bounded_duration(timeout_ * static_cast<double>(batches));
+}
+
+void python_executor::take_turn() {
+  if (turn_owner_ == std::this_thread::get_id())
+    return;
+  turn_.lock();
+  turn_owner_ = std::this_thread::get_id();
+}
+
+void python_executor::end_turn() noexcept {
+  if (turn_owner_ != std::this_thread::get_id())
+    return;
+  turn_owner_ = std::thread::id{};
+  turn_.unlock();
+}
+
+void python_executor::await(const task_wire::lane_work& work) {
+  lanes_ = work.lanes;
+  c10::Event done{device_.type()};
+  done.record(
+    c10::Stream::unpack3(work.stream, device_.index(), device_.type()));
+  end_turn();
+  // CUDA's own wait would keep a core busy for each lane.
+  while (!done.query())
+    std::this_thread::sleep_for(std::chrono::microseconds{50});
+}
+
+at::Tensor python_executor::new_scores(size_t steps) const {
+  if (!device_.is_cuda())
+    return {};
+  return at::empty(
+    {static_cast<int64_t>(steps), task_wire::lane_work::row_size},
+    at::dtype(at::kDouble).pinned_memory(true));
 }
 
 heap_model python_executor::fetch_model() {

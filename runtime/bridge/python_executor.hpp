@@ -7,11 +7,14 @@
 
 #include <ATen/core/Tensor.h>
 
+#include <atomic>
 #include <chrono>
 #include <map>
 #include <memory>
+#include <mutex>
 #include <optional>
 #include <string>
+#include <thread>
 #include <vector>
 
 namespace caps {
@@ -44,7 +47,8 @@ inline task_wire::place wire_place(const shared_vector& vector) {
 
 /// One executor: Python code that has loaded the user's task (model, data and
 /// loss), in a forked process or embedded in this one. This class sends it
-/// requests, and places their vectors in its heap.
+/// requests, and places their vectors in its heap. A thread must have its turn
+/// for that.
 class python_executor {
 public:
   /// Starts the executor and waits until it has loaded the task. Throws like
@@ -81,6 +85,20 @@ public:
       throw;
     }
   }
+
+  /// Waits until this thread has the executor to itself, unless it has already.
+  void take_turn();
+  void end_turn() noexcept;
+
+  /// Ends this thread's turn, and waits until a lane has done what is queued.
+  void await(const task_wire::lane_work& work);
+
+  /// The latest `lane_work::lanes`; at first 0. Thread-safe.
+  int64_t lanes() const noexcept { return lanes_; }
+
+  /// Returns memory for the scores of so many pending steps; undefined if the
+  /// executor has no lanes.
+  at::Tensor new_scores(size_t steps) const;
 
   /// Returns the model as the previous request has left it, in new vectors.
   heap_model fetch_model();
@@ -148,6 +166,10 @@ private:
   std::unique_ptr<executor_channel> channel_;
   bool is_embedded_ = false;
   task_wire::loaded loaded_;
+  c10::Device device_ = at::kCPU;
+  std::mutex turn_;
+  std::atomic<std::thread::id> turn_owner_;
+  std::atomic<int64_t> lanes_ = 0;
   task_wire::description description_;
   size_t description_hash_ = 0;
   int64_t numel_ = 0;

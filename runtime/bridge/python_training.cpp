@@ -1,6 +1,7 @@
 // Computes a node's gradients, and runs its consecutive local steps, in a
 // Python executor that has loaded the user's task. Vectors pass through its
-// heap. The other end is _executor/steps/training.py.
+// heap. The other end is
+// _executor/steps/training.py.
 
 #include "runtime/bridge/python_training.hpp"
 
@@ -94,6 +95,28 @@ step_record read_step(task_wire::step_report report) {
   return result;
 }
 
+int64_t address_of(const at::Tensor& scores) {
+  return scores.defined() ? reinterpret_cast<int64_t>(scores.data_ptr()) : 0;
+}
+
+/// Waits for a lane, and replaces the placeholders in its reports.
+void complete_reports(python_executor& executor,
+                      const task_wire::lane_work& work,
+                      const at::Tensor& scores,
+                      std::span<task_wire::step_report> reports) {
+  executor.await(work);
+  const auto* row = scores.const_data_ptr<double>();
+  for (auto& report : reports) {
+    if (!report.is_pending)
+      continue;
+    const auto* next = std::exchange(row, row + work.row_size);
+    report.norm = *next++;
+    report.batches.at(0).loss = *next++;
+    for (auto& [name, value] : report.batches.front().metrics)
+      value = *next++;
+  }
+}
+
 /// Computes one step's gradient in `executor`. The node's weights, buffers and
 /// optimizer change only after the last request has succeeded, so the pool can
 /// repeat this function if the executor crashes.
@@ -121,7 +144,11 @@ task_wire::step_report gradient_in(python_executor& executor,
     exported = custom->export_state(executor);
     message.optimizer_state = std::move(exported.optimizer_state);
   }
+  auto scores = executor.new_scores(1);
+  message.scores = address_of(scores);
   auto reply = executor.call(message, batches);
+  if (reply.lane)
+    complete_reports(executor, *reply.lane, scores, {&reply.report, 1});
   // Fetching changed weights and importing the optimizer's state may take
   // further requests. Change the node's tensors only after those.
   auto weights = reply.has_new_weights
@@ -157,6 +184,7 @@ public:
   std::vector<step_record> steps(std::span<const session_step> planned,
                                  bool is_last) override {
     task_wire::train message{.seconds = step_report_seconds};
+    executor_.take_turn();
     if (!copy_.weights.tensor.defined())
       message.start = start();
     auto begin = std::chrono::steady_clock::now();
@@ -169,10 +197,14 @@ public:
       message.steps.push_back(describe(step.request));
     }
     message.is_last = is_last && message.steps.size() == planned.size();
+    auto scores = executor_.new_scores(message.steps.size());
+    message.scores = address_of(scores);
     auto reply = executor_.call(
       message, std::ssize(planned.front().request.batches) + 1);
     if (reply.optimizer_states)
       import_states(std::move(*reply.optimizer_states));
+    if (reply.lane)
+      complete_reports(executor_, *reply.lane, scores, reply.reports);
     std::vector<step_record> result;
     for (auto& report : reply.reports)
       result.push_back(complete_step(std::move(report)));
@@ -241,8 +273,9 @@ private:
   }
 
   void import_states(std::vector<task_wire::optimizer_output> returned) {
+    // The originals keep the vectors alive for a lane.
     for (size_t i = 0; i < task_optimizers_.size(); ++i)
-      task_optimizers_[i]->import_state(executor_, std::move(states_[i]),
+      task_optimizers_[i]->import_state(executor_, states_[i],
                                         std::move(returned.at(i)));
   }
 

@@ -417,6 +417,21 @@ struct step_report {
   double norm = 0;
   /// For each parameter, whether it has no gradient.
   std::vector<bool> missing{};
+  /// Whether the numbers above are placeholders; see `lane_work`.
+  bool is_pending = false;
+};
+
+/// Says that a request has only queued its work on a CUDA stream (a lane). Its
+/// vectors must stay alive and untouched until that work is done. By then, the
+/// i-th pending step of the request has written its norm, its loss and its
+/// metrics, in the order of their names, to row i of the request's `scores`.
+struct lane_work {
+  /// The length of such a row of float64, in pinned host memory.
+  static constexpr int64_t row_size = 64;
+
+  int64_t stream = 0;
+  /// How many steps the GPU can usefully run side by side.
+  int64_t lanes = 0;
 };
 
 struct computed_gradient {
@@ -425,6 +440,7 @@ struct computed_gradient {
   /// fetches with `store_model`.
   bool has_new_weights = false;
   std::optional<optimizer_output> optimizer_state{};
+  std::optional<lane_work> lane{};
 };
 
 struct gradient {
@@ -439,6 +455,8 @@ struct gradient {
   double clip_norm = 0;
   /// For a custom step, unless it is a dry run.
   std::optional<optimizer_input> optimizer_state{};
+  /// An address; see `lane_work`.
+  int64_t scores = 0;
 };
 
 /// Gives an executor a node's model for a `training_session`. The vectors stay
@@ -461,8 +479,10 @@ struct session_start {
 
 struct taken_steps {
   std::vector<step_report> reports{};
-  /// Set if the session has ended.
+  /// Set if the session has ended. One in a lane ends with each request, so
+  /// that other nodes can go on meanwhile; the next request starts a new one.
   std::optional<std::vector<optimizer_output>> optimizer_states{};
+  std::optional<lane_work> lane{};
 };
 
 /// Takes the first of `steps`, and as many of the others as begin within
@@ -475,6 +495,8 @@ struct train {
   double seconds = 0;
   /// Whether the last of the steps ends the session.
   bool is_last = false;
+  /// An address; see `lane_work`.
+  int64_t scores = 0;
 };
 
 struct function_values {

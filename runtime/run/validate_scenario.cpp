@@ -145,8 +145,8 @@ void print_estimate(const run_plan& plan, const run_options& options,
   if (estimate.gpu_memory_bytes > 0)
     print("# GPU memory: {} and a CUDA context per process, on {}\n",
           human_bytes(estimate.gpu_memory_bytes), gpu_in_use());
-  if (auto obstacle = embedding_obstacle(); !obstacle.empty())
-    print("# each request copies the model to the GPU, because {}\n", obstacle);
+  if (auto obstacle = graph_obstacle(); !obstacle.empty())
+    print("# steps run without CUDA graphs, because {}\n", obstacle);
   if (estimate.temporary_bytes > 0)
     print(
       "# temporary disk space: {} in TMPDIR, where the clients' models wait\n",

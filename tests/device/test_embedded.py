@@ -1,4 +1,7 @@
-"""A Python task in the runtime's process, on the device of tests/support/emulated_device.hpp."""
+"""A Python task within the runtime's process, on the device of tests/support/emulated_device.hpp.
+
+That device has no graphs; test_graphs.py covers those on a GPU.
+"""
 
 import collections
 import os

@@ -4,6 +4,8 @@
 
 #include "runtime/engine/execution/real_process.hpp"
 
+#include "runtime/engine/planning/task_device.hpp"
+
 #include "messages/actors.hpp"
 
 #include <utility>
@@ -25,7 +27,7 @@ real_process::real_process(const run_plan& plan,
                            local_actors local, event_sink* recording,
                            const run_snapshot* from,
                            std::unique_ptr<state_store> states)
-  : plan_(plan), local_(std::move(local)), compute_(threads),
+  : plan_(plan), local_(std::move(local)), compute_(job_threads(plan, threads)),
     states_(std::move(states)), system_(config) {
   if (recording != nullptr)
     snapshots_.emplace(*recording, plan, system_, local_.nodes, local_.observer,

@@ -13,6 +13,7 @@
 #include "runtime/engine/execution/spilling.hpp"
 #include "runtime/engine/execution/virtual_compute.hpp"
 #include "runtime/engine/planning/scenario_change.hpp"
+#include "runtime/engine/planning/task_device.hpp"
 #include "runtime/engine/snapshots/sim_snapshotter.hpp"
 #include "runtime/os/limits.hpp"
 #include "runtime/os/setup_phase.hpp"
@@ -187,7 +188,7 @@ run_end run_virtual(const run_plan& plan, const run_settings& settings,
     plan.model->reserve(settings.threads);
 
   // Create the services first, because they must outlive the actors.
-  virtual_compute clock{settings.threads};
+  virtual_compute clock{job_threads(plan, settings.threads)};
   auto spill = spill_tensors(plan);
   auto sequencer = hooks.sequencer;
   auto& compute = sequencer != nullptr ? sequencer->wrap_compute(clock) : clock;

@@ -37,4 +37,11 @@ void follow_task_device(run_plan& plan, const source_map& locations) {
       node.device = gpu.device;
 }
 
+size_t job_threads(const run_plan& plan, size_t threads) {
+  // One for each of the eight lanes, and some for optimizer steps.
+  constexpr size_t lane_threads = 12;
+  auto has_lanes = plan.model != nullptr && plan.model->describe().gpu;
+  return has_lanes ? std::max(threads, lane_threads) : threads;
+}
+
 } // namespace caps

@@ -14,4 +14,8 @@ c10::Device plan_device(const std::string& key, const std::string& name,
 /// them alike.
 void follow_task_device(run_plan& plan, const source_map& locations);
 
+/// Returns how many threads run the jobs of a process. A thread waits while its
+/// job is in a lane of the task's GPU, so lanes need more than `threads`.
+size_t job_threads(const run_plan& plan, size_t threads);
+
 } // namespace caps

@@ -31,8 +31,8 @@ class Buffers:
         self, slots: list[Slot], attributes: Attributes, dtype: torch.dtype, device: torch.device
     ) -> None:
         self.attributes = attributes
-        self._slots, self._dtype, self._slots_numel = slots, dtype, total_numel(slots)
-        self.numel = self._slots_numel + attributes.numel
+        self._slots, self._dtype, self.slots_numel = slots, dtype, total_numel(slots)
+        self.numel = self.slots_numel + attributes.numel
         self._splitter = Splitter([slot.shape for slot in slots])
         self._parts = cached_by_address(self._split, len(slots) + 2)
         #: The plain tensors, by the index of their slot.
@@ -43,7 +43,7 @@ class Buffers:
         self._largest_integer = 2 / torch.finfo(dtype).eps
         self._on_host = {i for i, slot in enumerate(slots) if slot.tensor().is_cpu}
         if len(self._on_host) < len(slots):
-            self._on_device = torch.zeros(self._slots_numel, dtype=dtype, device=device)
+            self._on_device = torch.zeros(self.slots_numel, dtype=dtype, device=device)
             self._device_views = self._splitter.split(self._on_device)
 
     def load(self, vector: torch.Tensor) -> None:
@@ -80,6 +80,10 @@ class Buffers:
                     'model.dtype = "float64" raises the limit from 2^24 to 2^53'
                 )
 
+    def are_plain(self) -> bool:
+        self._find_replaced()
+        return not self._others
+
     def copies(self) -> list[torch.Tensor]:
         """Returns copies of the values, on their device and in the dtype of the node's vector."""
         return [value.to(self._dtype, copy=True) for value in self._values()]
@@ -108,8 +112,8 @@ class Buffers:
         self, vector: torch.Tensor
     ) -> tuple[torch.Tensor, Sequence[torch.Tensor], np.ndarray]:
         """Returns the slots' part of a vector, a view for each slot, and the attributes' part."""
-        tensors = vector[: self._slots_numel]
-        return tensors, self._splitter.split(tensors), vector.numpy()[self._slots_numel :]
+        tensors = vector[: self.slots_numel]
+        return tensors, self._splitter.split(tensors), vector.numpy()[self.slots_numel :]
 
     def _nearest(self, views: Sequence[torch.Tensor]) -> list[torch.Tensor]:
         """Replaces the views of the slots on a device by those of `_on_device`."""

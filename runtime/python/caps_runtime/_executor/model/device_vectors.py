@@ -22,6 +22,7 @@ class DeviceVectors(SharedVectors):
     and back if they have changed.
 
     Attributes:
+        state: The tensors that `Buffers` loads and stores.
         can_step_in_place: Whether `in_place` is available.
     """
 
@@ -29,6 +30,7 @@ class DeviceVectors(SharedVectors):
         self, heap: VectorHeap, inventory: Inventory, dtype: torch.dtype, device: torch.device
     ) -> None:
         super().__init__(heap, inventory, dtype, device)
+        self.state = [slot.value for slot in inventory.state if torch.is_tensor(slot.value)]
         #: The node's weights as they were loaded or last stored, and their place if it is written.
         self._original = self.weights
         self._target: Place | None = None
@@ -44,6 +46,18 @@ class DeviceVectors(SharedVectors):
             slot.value.device == device and slot.value.is_contiguous()
             for slot in inventory.parameters
         )
+
+    def weights_of(self, model: ModelVectors) -> torch.Tensor:
+        return self._heap.vector(self.dtype, self._numel, model.weights)
+
+    def state_of(self, model: ModelVectors) -> torch.Tensor:
+        """Returns the part of a node's buffers that has the values of `state`."""
+        return self._heap.vector(self.dtype, self.buffers.slots_numel, model.buffers)
+
+    def attributes_of(self, model: ModelVectors) -> torch.Tensor:
+        """Returns the rest of its buffers."""
+        offset = model.buffers + self.buffers.slots_numel * self.dtype.itemsize
+        return self._heap.vector(self.dtype, self.buffers.attributes.numel, offset)
 
     @contextlib.contextmanager
     def in_place(self, weights: torch.Tensor) -> Iterator[None]:

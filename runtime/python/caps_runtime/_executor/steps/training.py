@@ -225,12 +225,15 @@ class Session:
             self._subtract(zip(result.gradients, _present(result.gradients)))
         else:
             self.update(result.gradients, rates)
-        # Apply SCAFFOLD's correction for client drift; see models/optim/step_correction.hpp.
+        self.correct_drift(rates)
+        return report
+
+    def correct_drift(self, rates: StepRates | None) -> None:
+        """Applies SCAFFOLD's correction after a step; see models/optim/step_correction.hpp."""
         if self._drift and rates is not None:
             self._subtract(
                 (name, drift * rates.learning_rate) for name, drift in self._drift.items()
             )
-        return report
 
     def update(self, gradients: Gradients, rates: StepRates | None) -> None:
         """Steps the task's optimizers.

@@ -21,24 +21,24 @@ _MEASURED_REQUESTS = 2
 class DeviceReports:
     """Reports the device's name and memory, and the operators without a deterministic kernel."""
 
-    def __init__(self, device: torch.device, channel: Channel, obstacle: str) -> None:
-        """`obstacle` is that of `GpuUsage`."""
-        self._device, self._channel, self._obstacle = device, channel, obstacle
+    def __init__(self, device: torch.device, channel: Channel) -> None:
+        self._device, self._channel = device, channel
         self._description = describe_device(device)
         self._requests: collections.Counter[str] = collections.Counter()
         self._found: set[str] = set()
         #: The operators without a deterministic kernel that training has used.
-        self._reported: set[str] = set()
+        self.reported: set[str] = set()
+        self._obstacle = ""
         watch_nondeterminism(self._found.add)
 
-    def after_request(self, method: str, is_evaluation: bool) -> None:
-        """Queues the news for the reply."""
+    def after_request(self, method: str, is_evaluation: bool, obstacle: str) -> None:
+        """Queues the news for the reply. `obstacle` is that of `LanePool`."""
         self._requests[method] += 1
-        if self._description and self._requests[method] <= _MEASURED_REQUESTS:
-            usage = GpuUsage(self._description, peak_bytes(self._device), self._obstacle)
-            self._channel.queue(usage)
+        is_new, self._obstacle = obstacle != self._obstacle, obstacle
+        if self._description and (is_new or self._requests[method] <= _MEASURED_REQUESTS):
+            self._channel.queue(GpuUsage(self._description, peak_bytes(self._device), obstacle))
         if not is_evaluation:  # which changes no weights, so that a replay leaves it out
-            for name in sorted(self._found - self._reported):
+            for name in sorted(self._found - self.reported):
                 self._channel.queue(NondeterministicOperator(name))
-            self._reported |= self._found
+            self.reported |= self._found
         self._found.clear()

@@ -45,6 +45,8 @@ from ..devices import count_and_free_bytes, is_out_of_memory, to_device
 from ..errors import ProtocolError, TaskError, format_error
 from ..evaluation.evaluation_dry_run import EvaluationDryRun
 from ..evaluation.whole_set import WholeSetMetrics
+from ..lanes.pool import LanePool
+from ..lanes.steps import gradient_in_lane, train_in_lane
 from ..model import checkpoint
 from ..model.device_vectors import DeviceVectors
 from ..model.guards import PrivacyGuard, SharingGuard
@@ -91,7 +93,8 @@ class Executor(RequestHandler):
     def __init__(self, memory_fd: int | None, channel: Channel | None = None) -> None:
         """`memory_fd` is the shared memory; None within the runtime's process."""
         self._memory_fd, self._channel = memory_fd, channel
-        #: Why a task on a GPU does not run within the runtime's process.
+        self._lanes: LanePool | None = None
+        #: Why there are no lanes for a model on a GPU.
         self._obstacle = ""
         self._reports: DeviceReports | None = None
         self._session: Session | None = None
@@ -125,7 +128,8 @@ class Executor(RequestHandler):
             raise
         finally:
             if self._reports is not None:
-                self._reports.after_request(method, is_evaluation)
+                obstacle = self._lanes.obstacle if self._lanes else self._obstacle
+                self._reports.after_request(method, is_evaluation, obstacle)
 
     def load(self, request: wire.Load) -> wire.Loaded:
         """Builds the model and the datasets, unless the task moves to the runtime's process."""
@@ -159,7 +163,7 @@ class Executor(RequestHandler):
         if settings.autocast == "float16":
             loss_scaling.allow_repeated_backward()
         if device.type != "cpu" and self._channel is not None:
-            self._reports = DeviceReports(device, self._channel, self._obstacle)
+            self._reports = DeviceReports(device, self._channel)
         self._heap: VectorHeap = (
             DeviceHeap(device) if self._memory_fd is None else Heap(self._memory_fd)
         )
@@ -214,6 +218,15 @@ class Executor(RequestHandler):
         check_held_out_samples(
             self._task, self._settings, self._splits["train"], self._generators.seed
         )
+        if self._heap.device.type == "cuda":
+            assert isinstance(self._vectors, DeviceVectors) and self._reports is not None
+            self._lanes = LanePool(
+                self._trainer,
+                self._vectors,
+                self._generators,
+                self._settings.nodes,
+                self._reports.reported,
+            )
         linux.release_freed_memory()  # the dry runs have needed several copies of the model
         return result
 
@@ -239,6 +252,9 @@ class Executor(RequestHandler):
     def gradient(self, request: wire.Gradient) -> wire.ComputedGradient:
         """Computes a step's gradient, or for DP-SGD, the sum of clipped per-sample gradients."""
         vectors, step = self._vectors, request.step
+        if self._lanes and self._lanes.accepts(step) and request.result.dtype == vectors.dtype:
+            assert isinstance(vectors, DeviceVectors)
+            return gradient_in_lane(self._lanes, vectors, request)
         vectors.read(request.model)
         if request.clip_norm and self._clipper is not None:
             total = self._clipped_sum(self._clipper, step.batches[0], request.clip_norm)
@@ -264,6 +280,16 @@ class Executor(RequestHandler):
         """
         deadline = time.monotonic() + request.seconds
         if request.start is not None:
+            states = request.start.optimizer_states
+            if (
+                self._lanes
+                and self._lanes.accepts(request.steps[0])
+                and self._steps_in_place(states)
+            ):
+                assert isinstance(self._vectors, DeviceVectors)
+                return train_in_lane(
+                    self._lanes, self._vectors, self._trainer, self._optimizer_pool, request
+                )
             self._session = self._start_session(request.start)
         assert self._session is not None
         reports = []
@@ -288,7 +314,7 @@ class Executor(RequestHandler):
     def optimizer_step(self, request: wire.OptimizerStep) -> wire.OptimizerOutput:
         """Applies the task's optimizer to a gradient that the protocol provides."""
         vectors = self._vectors
-        if isinstance(vectors, DeviceVectors) and self._steps_in_place(vectors, request):
+        if isinstance(vectors, DeviceVectors) and self._steps_in_place([request.optimizer_state]):
             (optimizer,) = self._optimizer_pool.load_state(request.optimizer_state)
             if optimizer.runs_user_code():
                 vectors.hide_earlier_steps()
@@ -310,6 +336,8 @@ class Executor(RequestHandler):
         return self._optimizer_pool.return_state()[0]
 
     def store_optimizer_state(self, request: wire.StoreOptimizerState) -> None:
+        if self._lanes:  # the state may have been created there
+            self._lanes.join()
         self._optimizer_pool.store(request.vectors)
 
     def read_optimizer_state(self, request: wire.ReadOptimizerState) -> None:
@@ -406,13 +434,15 @@ class Executor(RequestHandler):
             self._reset_guard()
         self._vectors.store()
 
-    def _steps_in_place(self, vectors: DeviceVectors, request: wire.OptimizerStep) -> bool:
-        """Whether the optimizer can update the runtime's vector without loading the model."""
-        state = request.optimizer_state
+    def _steps_in_place(self, states: Sequence[wire.OptimizerInput]) -> bool:
+        """Whether these optimizers can update the runtime's vectors without loading the model."""
         return (
-            vectors.can_step_in_place
-            and state.parameters is None
-            and self._optimizers[state.field].is_elementwise
+            isinstance(self._vectors, DeviceVectors)
+            and self._vectors.can_step_in_place
+            and all(
+                state.parameters is None and self._optimizers[state.field].is_elementwise
+                for state in states
+            )
         )
 
     def _step_optimizer(self, optimizer: SharedOptimizer, request: wire.OptimizerStep) -> None:

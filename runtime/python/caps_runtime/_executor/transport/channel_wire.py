@@ -44,7 +44,7 @@ class GpuUsage:
 
     description: str
     peak_bytes: int
-    #: Why the task does not run within the runtime's process, if anything prevents that.
+    #: Why the steps do not run as CUDA graphs; empty if nothing is known.
     obstacle: str = ""
 
 

@@ -50,12 +50,22 @@ class DeviceHeap(VectorHeap):
     """The vectors on a GPU, for an executor in the runtime's process. An offset is an address."""
 
     def _map(self, dtype: torch.dtype, numel: int, offset: int) -> torch.Tensor:
-        result = torch.empty(0, dtype=dtype, device=self.device)
-        if numel > 0:
-            size = numel * dtype.itemsize
-            result.set_(torch._C._construct_storage_from_data_pointer(offset, self.device, size))
-        vars(result)["is_borrowed"] = True
-        return result
+        return _borrow(dtype, numel, offset, self.device)
+
+
+@functools.lru_cache(1000)
+def host_vector(dtype: torch.dtype, numel: int, address: int) -> torch.Tensor:
+    """Returns a vector in the memory of this process, without owning it."""
+    return _borrow(dtype, numel, address, torch.device("cpu"))
+
+
+def _borrow(dtype: torch.dtype, numel: int, address: int, device: torch.device) -> torch.Tensor:
+    result = torch.empty(0, dtype=dtype, device=device)
+    if numel > 0:
+        size = numel * dtype.itemsize
+        result.set_(torch._C._construct_storage_from_data_pointer(address, device, size))
+    vars(result)["is_borrowed"] = True
+    return result
 
 
 class Heap(VectorHeap):

@@ -8,6 +8,7 @@ Each dataclass mirrors a struct of runtime/bridge/task_wire.hpp, which has furth
 """
 
 from dataclasses import dataclass, field
+from typing import ClassVar
 
 import torch
 
@@ -362,6 +363,21 @@ class StepReport:
     norm: float
     #: For each parameter, whether it got no gradient.
     missing: list[bool]
+    #: Whether the numbers above are placeholders; see `LaneWork`.
+    is_pending: bool = False
+
+
+@dataclass
+class LaneWork:
+    """Says that a request has only queued its work on a CUDA stream.
+
+    Each pending step writes its norm, its loss and its sorted metrics to a row of `scores`.
+    """
+
+    row_size: ClassVar[int] = 64
+
+    stream: int
+    lanes: int
 
 
 @dataclass
@@ -370,6 +386,7 @@ class ComputedGradient:
     #: Whether the model has changed its own weights. The runtime then sends `StoreModel`.
     has_new_weights: bool
     optimizer_state: OptimizerOutput | None
+    lane: LaneWork | None = None
 
 
 @dataclass
@@ -380,6 +397,7 @@ class Gradient:
     #: If positive, the norm to which DP-SGD clips each sample's gradient.
     clip_norm: float = 0
     optimizer_state: OptimizerInput | None = None
+    scores: int = 0
 
 
 @dataclass
@@ -400,6 +418,7 @@ class SessionStart:
 class TakenSteps:
     reports: list[StepReport]
     optimizer_states: list[OptimizerOutput] | None
+    lane: LaneWork | None = None
 
 
 @dataclass
@@ -410,6 +429,7 @@ class Train:
     steps: list[TrainingStep]
     seconds: float
     is_last: bool
+    scores: int = 0
 
 
 @dataclass
