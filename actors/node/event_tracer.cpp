@@ -46,7 +46,7 @@ void event_tracer::end_traced(const event_origin& origin,
   if (replaced) {
     hashed_.reset();
     // Hashing an executor's result would wait for it.
-    if (!current.state && weights.is_remote()) {
+    if (!current.state && (weights.is_remote() || !digest_.hashes_tensors())) {
       current.state = static_cast<uint64_t>(step);
     } else if (!current.state) {
       current.state = digest_.of_vector(weights.read());
@@ -106,6 +106,10 @@ void event_tracer::add_function(std::optional<double> loss, double norm,
   for (const auto& [name, value] : values)
     digests.push_back(tensor_digest(value));
   event_->digest = checksum(std::as_bytes(std::span{digests}));
+}
+
+void event_tracer::add_final_weights(const at::Tensor& weights) {
+  event_->state = tensor_digest(weights);
 }
 
 void event_tracer::attach_snapshot(parameter_snapshot snapshot,

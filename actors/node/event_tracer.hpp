@@ -26,13 +26,18 @@ class state_visitor;
 /// The node calls `begin` and `end` around each event. In between, the tracer
 /// collects the messages sent and the digests of the gradient and parameters,
 /// which a replay compares. Without a sink, it tracks only the event time.
+///
+/// Hashing a vector on a GPU would make each event wait for that GPU. There,
+/// each gradient's loss and norm stand for the vectors that have led to it, and
+/// only the final parameters are hashed.
 class event_tracer {
 public:
   using duration = std::chrono::nanoseconds;
 
   /// @param sink null disables tracing; must outlive this object
-  event_tracer(event_sink* sink, node_id id, node_role role)
-    : sink_(sink), id_(id), role_(role) {}
+  /// @param device where the run keeps its vectors
+  event_tracer(event_sink* sink, node_id id, node_role role, c10::Device device)
+    : sink_(sink), id_(id), role_(role), digest_(device.is_cpu()) {}
 
   /// Begins an event at clock time `now`, after `step` updates.
   /// @param content the neighbor's message; empty for other events
@@ -111,7 +116,7 @@ public:
   void add_gradient(std::optional<double> loss, const at::Tensor& values,
                     bool may_be_sent);
 
-  /// Records a gradient whose norm a Python executor has measured. A hash of
+  /// Records a gradient on a GPU, whose job has measured its norm. A hash of
   /// the arguments replaces its digest.
   void add_gradient_norm(int64_t step, std::optional<double> loss, double norm);
 
@@ -124,6 +129,13 @@ public:
   /// Records the result of a protocol's function.
   void add_function(std::optional<double> loss, double norm,
                     const std::vector<named_tensor>& values);
+
+  /// Whether `add_final_weights` is needed, because `end` does not hash them.
+  bool needs_final_weights() const noexcept {
+    return event_ && !digest_.hashes_tensors();
+  }
+
+  void add_final_weights(const at::Tensor& weights);
 
   /// Records the loss of a received gradient.
   void add_loss(double loss) { event_->loss = loss; }

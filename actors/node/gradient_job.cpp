@@ -12,6 +12,7 @@
 #include "actors/node/initial_weights.hpp"
 #include "actors/node/serialized_state.hpp"
 #include "models/io/state_archive.hpp"
+#include "models/kernels/norms.hpp"
 #include "models/tensor/memory_traffic.hpp"
 #include "models/tensor/range_copy.hpp"
 #include "models/tensor/state_values.hpp"
@@ -127,8 +128,14 @@ void gradient_job::unbind() {
 }
 
 bool gradient_job::measures_gradient() const {
-  return environment->describe_model().is_on_device && !function
-         && !private_batch && !attack;
+  return (environment->describe_model().is_on_device
+          || !environment->options.device().is_cpu())
+         && !function && environment->privacy == nullptr;
+}
+
+void gradient_job::measure_gradient() {
+  if (measures_gradient() && tensors.gradient.defined())
+    tensors.norm = norm(tensors.gradient, {0, tensors.gradient.numel()});
 }
 
 void gradient_job::run() {
@@ -199,6 +206,13 @@ void gradient_job::compute_gradient() {
     request.optimizer = optimizer.get();
     summary = environment->model->step_gradient(tensors, request);
   }
+  // A Python executor has measured the norm, and a built-in model may have.
+  auto has_norm = environment->describe_model().has_executors;
+  if (summary.norm && environment->max_grad_norm == 0
+      && !shared_gradient.defined()) {
+    tensors.norm = *summary.norm;
+    has_norm = true;
+  }
   // Remove the statistics that [privacy] withholds before the node sees them.
   auto batch_size
     = private_batch ? summary.samples : std::ssize(batches.front().samples);
@@ -209,6 +223,8 @@ void gradient_job::compute_gradient() {
     corrupt_gradient(
       tensors.gradient, *attack,
       derive_seed(batches.front().dropout_seed, no_node, "attack"));
+  if (attack || !has_norm)
+    measure_gradient();
 }
 
 double gradient_job::count() const {
@@ -258,8 +274,10 @@ void gradient_job::visit_state(state_visitor& visitor,
                                caf::actor_system& system,
                                training_state& training) {
   visit_value(visitor, "gradient", tensors.gradient);
-  if (auto* reader = dynamic_cast<state_reader*>(&visitor))
+  if (auto* reader = dynamic_cast<state_reader*>(&visitor)) {
     reader->discard("stays_on_device"); // in snapshots of schema 15
+    measure_gradient(); // only a Python task's snapshot has the norm
+  }
   if (environment->describe_model().is_dynamic) {
     visit_value(visitor, "weights_before", weights_before);
     if (weights_before.defined())

@@ -137,6 +137,8 @@ private:
   void compute_loss();
   void compute_gradient();
   void run_function();
+  /// Sets `tensors.norm` if the job `measures_gradient`.
+  void measure_gradient();
 };
 
 } // namespace caps

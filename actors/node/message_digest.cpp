@@ -91,6 +91,9 @@ caf::error message_digest::end_sequence() {
 }
 
 caf::error message_digest::apply_raw(size_t size, void* data) {
+  // In a replay, a message may have a tensor in other memory than in the run.
+  if (!hashes_tensors_)
+    return caf::none;
   return put_block_digest(data, size, find(data, size, [=] {
                             return tensor_digest(
                               {static_cast<std::byte*>(data), size});
@@ -98,6 +101,8 @@ caf::error message_digest::apply_raw(size_t size, void* data) {
 }
 
 caf::error message_digest::apply_payload(const tensor_payload& payload) {
+  if (!hashes_tensors_)
+    return caf::none;
   auto vector = to_tensor(payload);
   return put_block_digest(vector.data_ptr(), vector.nbytes(),
                           of_vector(vector));

@@ -21,7 +21,12 @@ namespace caps {
 /// address and each block is read once per event.
 class message_digest final : public caf::serializer, public payload_reader {
 public:
-  using caf::serializer::serializer;
+  /// @param hashes_tensors if false, a tensor counts only with its dtype and
+  ///   shape
+  explicit message_digest(bool hashes_tensors = true)
+    : hashes_tensors_(hashes_tensors) {}
+
+  bool hashes_tensors() const noexcept { return hashes_tensors_; }
 
   /// Digests of smaller blocks are not cached.
   static constexpr size_t min_cached_bytes = 1024;
@@ -117,6 +122,7 @@ private:
   /// Appends a block's digest in place of its bytes.
   caf::error put_block_digest(const void* data, size_t size, uint64_t value);
 
+  bool hashes_tensors_;
   std::vector<cached_digest> cached_digests_;
   std::vector<cached_digest> pieces_;
   std::string bytes_;

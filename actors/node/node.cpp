@@ -290,10 +290,13 @@ void node::run_event(const event_origin& origin, const caf::message& content,
   }
   // Send the final reports only now, so that they count all messages of the
   // event.
-  if (parts_.status.take_end())
+  if (parts_.status.take_end()) {
     report_end(origin.kind == event_kind::stop
                  ? node_reporter::trigger::stop
                  : node_reporter::trigger::end_of_training);
+    if (events.needs_final_weights() && !parts_.status.failure())
+      events.add_final_weights(parts_.training.vectors().weights().read());
+  }
   parts_.messenger.links().end_event();
   events.end(origin, content, parts_.step(), parts_.training.stored_weights(),
              parts_.training.weights_version() != version);

@@ -17,7 +17,7 @@ node_parts::node_parts(caf::scheduled_actor& self,
     // If [privacy] withholds the node's events, they are not recorded.
     events(disclosures.allows(disclosure::trace) ? environment->events
                                                  : nullptr,
-           config.id, config.role),
+           config.id, config.role, environment->options.device()),
     status(config.id, disclosures, training, events), device(config.compute),
     messenger(self, *environment, config, training, events, status, device),
     reporter(*environment, config, disclosures, training, events, status,

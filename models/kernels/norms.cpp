@@ -81,7 +81,16 @@ double norm_of(const T* start, element_range range) {
   return root_of(sums);
 }
 
+/// Half precision is too coarse for a sum.
+at::Tensor widened(const at::Tensor& values) {
+  return values.scalar_type() == at::kDouble ? values : values.to(at::kFloat);
+}
+
 } // namespace
+
+at::Tensor queued_norm(const at::Tensor& input) {
+  return at::_foreach_norm({widened(input)}, 2).front();
+}
 
 double norm(const flat_view& input, element_range range) {
   fused::check(range, input, nullptr, nullptr);
@@ -104,10 +113,7 @@ std::vector<double> norms(const flat_view& input,
   std::vector<at::Tensor> parts;
   for (const auto& range : ranges) {
     fused::check(range, input, nullptr, nullptr);
-    parts.push_back(fused::part_of(input, range));
-    // Half precision is too coarse for the sum.
-    if (parts.back().scalar_type() != at::kDouble)
-      parts.back() = parts.back().to(at::kFloat);
+    parts.push_back(widened(fused::part_of(input, range)));
   }
   auto all = at::stack(at::_foreach_norm(parts, 2)).cpu().to(at::kDouble);
   std::copy_n(all.data_ptr<double>(), result.size(), result.begin());

@@ -23,6 +23,9 @@ double norm(const flat_view& input, element_range range);
 std::vector<double> norms(const flat_view& input,
                           std::span<const element_range> ranges);
 
+/// Like `norm`, for a whole vector on a device, but leaves the result there.
+at::Tensor queued_norm(const at::Tensor& input);
+
 namespace detail {
 
 /// Sums of squares per SIMD lane.

@@ -73,6 +73,8 @@ struct gradient_summary {
   /// In the summary of several batches: for each metric, the weight of the
   /// batches that have reported it. Empty for a single batch.
   named_metrics metric_weights{};
+  /// The gradient's L2 norm, if it came from a device with the other numbers.
+  std::optional<double> norm{};
 
   /// The batch's weight in means.
   double weight() const {

@@ -5,12 +5,34 @@
 #include "models/training/gradient.hpp"
 
 #include "models/kernels/norms.hpp"
-#include "models/training/evaluation.hpp"
 
 #include <ATen/CPUGeneratorImpl.h>
 #include <ATen/core/grad_mode.h>
+#include <ATen/ops/stack.h>
+
+#include <utility>
 
 namespace caps {
+
+namespace {
+
+/// Waits for a device only once. `correct` may be undefined.
+gradient_summary read_summary(const at::Tensor& loss, const at::Tensor& correct,
+                              const at::Tensor& gradient) {
+  if (loss.is_cpu())
+    return {.loss = loss.item<double>(),
+            .correct = correct.defined() ? correct.item<int64_t>() : 0};
+  auto wide = [](const at::Tensor& number) { return number.to(at::kDouble); };
+  auto on_host = at::stack({wide(loss), wide(queued_norm(gradient)),
+                            wide(correct.defined() ? correct : loss)})
+                   .cpu();
+  const auto* values = on_host.const_data_ptr<double>();
+  return {.loss = values[0],
+          .correct = correct.defined() ? static_cast<int64_t>(values[2]) : 0,
+          .norm = values[1]};
+}
+
+} // namespace
 
 gradient_summary compute_gradient(const net& model,
                                   const gradient_tensors& tensors,
@@ -38,17 +60,19 @@ gradient_summary compute_gradient(const net& model,
                               data.input);
   auto loss = model.loss(output, data.target);
   loss.backward();
-  gradient_summary result;
-  result.loss = loss.item().toDouble();
+  auto has_labels = data.target.scalar_type() == at::kLong;
+  auto correct
+    = has_labels
+        ? output.detach().argmax(data.is_text() ? -1 : 1).eq(data.target).sum()
+        : at::Tensor{};
+  auto result = read_summary(loss.detach(), correct, tensors.gradient);
   result.samples = data.target.size(0);
   // Report the mean loss. The gradient remains that of the sum.
   if (model.sums_loss())
     result.loss /= static_cast<double>(result.samples);
   if (data.is_text())
-    result.metrics["accuracy"] = token_accuracy(output.detach(), data.target);
-  else if (data.target.scalar_type() == at::kLong)
-    result.correct
-      = output.detach().argmax(1).eq(data.target).sum().item().toLong();
+    result.metrics["accuracy"]
+      = accuracy(std::exchange(result.correct, 0), data.target.numel());
   return result;
 }
 
@@ -66,6 +90,7 @@ double add_batch_summary(gradient_summary& total,
     mean += next.weight() / so_far * (value - mean);
   }
   auto weight = total.weight() + next.weight();
+  total.norm.reset();
   total.samples += next.samples;
   total.correct += next.correct;
   // A Python task may give a batch a fractional weight in place of its number

@@ -14,14 +14,11 @@ data = {{ name = "synthetic", train = 1024, test = 8, height = 28, width = 28 }}
 model = {{ name = "mlp", hidden = [128], device = "privateuseone" }}
 training.batch_size = 4
 """
-#: The protocol's table, and the most reads that may wait for the device per node and step. These
-#: are the loss, the accuracy, the gradient's norm, and one digest for each new vector: the
-#: gradient, the weights, and each different chunk that a ring sends.
 PROTOCOLS = {
-    "gossip": ("{name='dsgd'}", 5),
-    "all_reduce": ("{name='allreduce_sgd'}", 5 + NODES),
-    "server": ("{name='async_sgd'}", 5),
-    "local_steps": ("{name='diloco', local_steps=4}", 5 + 1 / 4),
+    "gossip": "{name='dsgd'}",
+    "all_reduce": "{name='allreduce_sgd'}",
+    "server": "{name='async_sgd'}",
+    "local_steps": "{name='diloco', local_steps=4}",
 }
 
 
@@ -50,7 +47,7 @@ def train(out, protocol, steps, *flags):
 
 @pytest.mark.parametrize("name", PROTOCOLS)
 def test_no_vector_reaches_the_host_between_snapshots(name):
-    protocol, most_waits = PROTOCOLS[name]
+    protocol = PROTOCOLS[name]
     # The start and the end cost the same in both runs, so the difference is that of the steps.
     short, long = train("short", protocol, STEPS), train("long", protocol, 2 * STEPS)
     step = {key: (long[key] - short[key]) / (NODES * STEPS) for key in long}
@@ -58,11 +55,11 @@ def test_no_vector_reaches_the_host_between_snapshots(name):
     models = (step["up bytes"] + step["down bytes"]) / MODEL_BYTES
     print(f"{name}: {step['up'] + step['down']} copies, {models:.3f} models, {waits} waits")
     assert 0 < models < 0.1
-    assert waits <= most_waits
+    assert waits <= 1
     command("replay", "long", "--verify", PLUGIN)
 
 
 def test_messages_that_crossed_processes_replay_on_the_device():
     """A ring forwards what it receives. That is in host memory here, but not in the replay."""
-    train("out", PROTOCOLS["all_reduce"][0], 2, "--processes=2")
+    train("out", PROTOCOLS["all_reduce"], 2, "--processes=2")
     command("replay", "out", "--verify", PLUGIN)

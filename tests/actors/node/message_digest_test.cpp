@@ -16,7 +16,7 @@ struct fixture : test::system_fixture {
   template <class T>
   void check(const T& original) {
     INFO("message type " << caf::type_name<T>::value);
-    message_digest digest{system};
+    message_digest digest;
     digest.begin();
     digest.take(original);
     auto fields = digest.result();

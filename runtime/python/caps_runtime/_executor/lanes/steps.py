@@ -60,7 +60,10 @@ def train_in_lane(
             # The node keeps the last gradient. Store it now, because the update may modify it.
             if is_last:
                 gradient.copy_(lane.gradient)
-            if session.optimizers:  # or else the runtime steps a built-in one
+            # Without optimizers, the runtime steps a built-in one.
+            if session.optimizers and (
+                any(report.missing) or not session.update_flat(weights, lane.gradient, step.rates)
+            ):
                 with vectors.in_place(weights):
                     session.update(lane.gradients(report.missing), step.rates)
                     session.correct_drift(step.rates)

@@ -10,6 +10,7 @@ from __future__ import annotations
 
 import contextlib
 import functools
+import itertools
 import json
 import math
 from collections.abc import Callable, Iterator, Mapping, Sequence
@@ -24,6 +25,7 @@ from ..transport.heap import VectorHeap
 from ..transport.task_wire import OptimizerInput, OptimizerOutput, Place, StepRates
 from ..transport.tensors import Tensors, aligned
 from ..user_code.reproducibility import derive_seed
+from .flat_optimizer import FlatOptimizer, IrregularStateError
 from .loaded_state import LoadedState
 from .optimizer_state import TensorLists
 from .optimizers import OptimizerSet, TaskOptimizer
@@ -56,6 +58,8 @@ class SharedOptimizer:
         self._structure, self._parsed = b"", None
         #: The decoded objects of that state, if the next request can reuse them.
         self._reusable: LoadedState | None = None
+        #: Whether those objects still point at the vectors of an earlier request.
+        self._is_stale = False
 
     def load_state(self, received: OptimizerInput, structure: bytes, memory: StateMemory) -> None:
         """Takes a node's state, whose vectors it may update until `return_state`."""
@@ -66,6 +70,7 @@ class SharedOptimizer:
         )
         self._steps, self._memory, self._is_new = received.steps, memory, not structure
         self._rate: float | None = None
+        self._is_stale = False
         # Clear the cache until `return_state`, so that a failed request leaves nothing to reuse.
         self._loaded, self._reusable = self._reusable, None
         if structure != self._structure:
@@ -76,8 +81,9 @@ class SharedOptimizer:
         vectors = memory.open(self._parsed)
         # Pointing the decoded objects at the new vectors is cheaper than decoding the state.
         if self._loaded is not None:
-            self._loaded.point_at(vectors)
+            self._is_stale = True
         else:
+            vars(self).pop("_flat", None)
             self._loaded = self._optimizers.state.load(self._parsed, vectors, not self.is_stock)
 
     def runs_user_code(self) -> bool:
@@ -89,6 +95,7 @@ class SharedOptimizer:
         own_gradients = {name: gradients.get(name) for name in self.names}
         if not own_gradients:
             return
+        self._point_at_state()
         if not self.runs_user_code():  # then none of the precautions below is needed
             self._apply(own_gradients, rates)
             return
@@ -102,9 +109,21 @@ class SharedOptimizer:
         with self._confined(own_gradients):
             self._apply(own_gradients, rates)
 
+    def step_flat(self, weights: torch.Tensor, gradient: torch.Tensor, rates: StepRates) -> bool:
+        """Like `step`, for an element-wise optimizer, if each parameter has a gradient.
+
+        Returns False and changes nothing if this state needs `step`.
+        """
+        if self._is_new or self._flat is None:
+            return False
+        has_stepped = self._flat.step(weights, gradient, self._memory.vectors, rates)
+        self._steps += has_stepped
+        return has_stepped
+
     @contextlib.contextmanager
     def scheduled(self, rates: StepRates) -> Iterator[OptimizerSet]:
         """Yields the optimizers with the hyperparameters of one step."""
+        self._point_at_state()
         self._create_if_new()
         groups = self._optimizers.groups
         with overriding(groups, json.loads(rates.hyperparameters), rates.factor):
@@ -118,6 +137,7 @@ class SharedOptimizer:
 
     def read(self, name: str) -> Gradients:
         """Returns one kind of state by parameter; None where it does not exist."""
+        self._point_at_state()
         entries_of = self._optimizers.state.entries_of
         return {
             key: None if self._is_new else entries_of(self._source.parameters[key]).get(name)
@@ -144,7 +164,11 @@ class SharedOptimizer:
             self._refuse_change(self._watch.changed_path())
         result, memory = OptimizerOutput(self._steps, applied_rate=self._rate), self._memory
         # Most steps change only the values of tensors, so nothing needs to be encoded.
-        if self._is_new or (self._loaded is not None and self._loaded.store(memory.vectors)):
+        if (
+            self._is_new
+            or self._is_stale
+            or (self._loaded is not None and self._loaded.store(memory.vectors))
+        ):
             self._reusable = self._loaded
             memory.close()
             return result, {}
@@ -172,6 +196,21 @@ class SharedOptimizer:
             return result, tensors
         memory.store(tensors)
         return result, {}
+
+    def _point_at_state(self) -> None:
+        if self._is_stale and self._loaded is not None:
+            self._loaded.point_at(self._memory.vectors)
+        self._is_stale = False
+
+    @functools.cached_property
+    def _flat(self) -> FlatOptimizer | None:
+        """Holds until the optimizers are created or their state is decoded anew."""
+        self._point_at_state()
+        tensors = [parameter.tensor for parameter in self._vectors.parameters.values()]
+        starts = dict(zip(tensors, itertools.accumulate(map(torch.numel, tensors), initial=0)))
+        with contextlib.suppress(IrregularStateError):
+            return FlatOptimizer(self._optimizers, starts, self._memory.vectors)
+        return None
 
     def _refuse_change(self, path: str | None) -> None:
         if path:
@@ -201,6 +240,7 @@ class SharedOptimizer:
             self._create()
 
     def _create(self) -> None:
+        vars(self).pop("_flat", None)
         self._optimizers = self._source.create()
         self._watch = self._source.watch(self._optimizers)
 

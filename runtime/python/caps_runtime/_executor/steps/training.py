@@ -255,6 +255,17 @@ class Session:
             if not optimizer.is_stock:
                 self.trainer.check()
 
+    def update_flat(
+        self, weights: torch.Tensor, gradient: torch.Tensor, rates: StepRates | None
+    ) -> bool:
+        """Like `update` and `correct_drift`, by `SharedOptimizer.step_flat`."""
+        is_plain = len(self.optimizers) == 1 and not (self._center or self._drift)
+        return (
+            is_plain
+            and rates is not None
+            and self.optimizers[0].step_flat(weights, gradient, rates)
+        )
+
     def reload(self) -> None:
         """Reloads the weights if the optimizer is built in, since the runtime has updated them."""
         if not self.optimizers:

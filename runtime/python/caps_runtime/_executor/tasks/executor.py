@@ -316,10 +316,15 @@ class Executor(RequestHandler):
         vectors = self._vectors
         if isinstance(vectors, DeviceVectors) and self._steps_in_place([request.optimizer_state]):
             (optimizer,) = self._optimizer_pool.load_state(request.optimizer_state)
-            if optimizer.runs_user_code():
-                vectors.hide_earlier_steps()
-            with vectors.in_place(self._heap.at(vectors.place(request.weights))):
-                self._step_optimizer(optimizer, request)
+            weights = self._heap.at(vectors.place(request.weights))
+            gradient = self._heap.at(vectors.place(request.gradient))
+            if any(request.skipped) or not optimizer.step_flat(
+                weights, gradient.clone(), request.rates
+            ):
+                if optimizer.runs_user_code():
+                    vectors.hide_earlier_steps()
+                with vectors.in_place(weights):
+                    self._step_optimizer(optimizer, request)
             return self._optimizer_pool.return_state()[0]
         # Only this optimizer's parameters take part, so load and store no others.
         vectors.edit_weights(request.weights)
