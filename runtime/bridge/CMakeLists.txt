@@ -57,7 +57,8 @@ set(executor_files
   model/checkpoint.py model/guards.py model/inventory.py model/kept_views.py
   model/objective.py model/parameters.py model/parts.py model/roles.py
   model/slots.py model/vectors.py model/device_vectors.py
-  optimization/__init__.py optimization/hooks.py optimization/loaded_state.py
+  optimization/__init__.py optimization/flat_optimizer.py
+  optimization/hooks.py optimization/loaded_state.py
   optimization/shared_optimizers.py optimization/state_memory.py
   optimization/optimizer_state.py optimization/optimizer_dry_run.py
   optimization/optimizers.py optimization/schedulers.py
