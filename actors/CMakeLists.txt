@@ -159,47 +159,47 @@ caps_sources(actors GROUP node
   links/ring_timing.cpp
   links/link_traffic.cpp
   links/node_grid.cpp
-  node/batch_metrics.cpp
-  node/evaluation_gate.cpp
-  node/event_tracer.cpp
-  node/flow_control.cpp
-  node/gradient_runner.cpp
-  node/gradient_delivery.cpp
-  node/gradient_job.cpp
-  node/local_trainer.cpp
-  node/node_optimizers.cpp
-  node/step_sequence.cpp
+  node/step/batch_metrics.cpp
+  node/reports/evaluation_gate.cpp
+  node/reports/event_tracer.cpp
+  node/messaging/flow_control.cpp
+  node/step/gradient_runner.cpp
+  node/step/gradient_delivery.cpp
+  node/step/gradient_job.cpp
+  node/step/local_trainer.cpp
+  node/model/node_optimizers.cpp
+  node/step/step_sequence.cpp
   node/privacy_budget.cpp
   node/privacy_ledger.cpp
-  node/private_gradient.cpp
-  node/initial_weights.cpp
-  node/join_state.cpp
-  node/message_digest.cpp
-  node/message_projection.cpp
-  node/model_selector.cpp
+  node/step/private_gradient.cpp
+  node/model/initial_weights.cpp
+  node/membership/join_state.cpp
+  node/reports/message_digest.cpp
+  node/messaging/message_projection.cpp
+  node/model/model_selector.cpp
   node/node.cpp
-  node/node_computation.cpp
+  node/step/node_computation.cpp
   node/node_config.cpp
-  node/node_membership.cpp
-  node/node_messenger.cpp
+  node/membership/node_membership.cpp
+  node/messaging/node_messenger.cpp
   node/node_parts.cpp
-  node/node_reporter.cpp
-  node/node_results.cpp
+  node/reports/node_reporter.cpp
+  node/reports/node_results.cpp
   node/node_snapshotter.cpp
   node/node_status.cpp
-  node/node_stepper.cpp
+  node/step/node_stepper.cpp
   node/step_counter.cpp
-  node/node_backpressure.cpp
+  node/messaging/node_backpressure.cpp
   node/online_times.cpp
-  node/outbox.cpp
-  node/release_policy.cpp
+  node/messaging/outbox.cpp
+  node/reports/release_policy.cpp
   node/payload_tensor.cpp
   node/protocol.cpp
   node/running_protocol.cpp
-  node/schedule_clock.cpp
-  node/training_state.cpp
-  node/transfer_watch.cpp
-  node/view_tracker.cpp
+  node/model/schedule_clock.cpp
+  node/model/training_state.cpp
+  node/messaging/transfer_watch.cpp
+  node/membership/view_tracker.cpp
   node/work_tracker.cpp
   observation/event_sink.cpp
   observation/metric_columns.cpp

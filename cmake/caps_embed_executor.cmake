@@ -4,7 +4,7 @@ file(ARCHIVE_CREATE OUTPUT ${OUTPUT}.zip PATHS ${FILES} FORMAT zip
   MTIME "2000-01-01 UTC")
 file(READ ${OUTPUT}.zip bytes HEX)
 string(REGEX REPLACE "(..)" "\\\\x\\1" bytes "${bytes}")
-file(WRITE ${OUTPUT} "#include \"runtime/bridge/executor_archive.hpp\"
+file(WRITE ${OUTPUT} "#include \"runtime/bridge/transport/executor_archive.hpp\"
 
 std::string_view caps::python_executor_archive() {
   using namespace std::literals;

@@ -13,7 +13,7 @@
 
 #include "actors/membership/membership.hpp"
 
-#include "actors/node/view_tracker.hpp"
+#include "actors/node/membership/view_tracker.hpp"
 #include "messages/base/options.hpp"
 #include "messages/error_code.hpp"
 

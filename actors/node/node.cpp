@@ -11,7 +11,7 @@
 
 #include "actors/clock/virtual_clock.hpp"
 #include "actors/clock/virtual_scheduler.hpp"
-#include "actors/node/initial_weights.hpp"
+#include "actors/node/model/initial_weights.hpp"
 #include "actors/node/payload_tensor.hpp"
 #include "actors/observation/start_sequence.hpp"
 #include "messages/base/options.hpp"

@@ -1,14 +1,14 @@
 #pragma once
 
+#include "actors/node/membership/node_membership.hpp"
+#include "actors/node/messaging/node_backpressure.hpp"
+#include "actors/node/messaging/transfer_watch.hpp"
 #include "actors/node/node_actor.hpp"
-#include "actors/node/node_backpressure.hpp"
 #include "actors/node/node_config.hpp"
 #include "actors/node/node_context.hpp"
-#include "actors/node/node_membership.hpp"
 #include "actors/node/node_parts.hpp"
 #include "actors/node/node_snapshotter.hpp"
-#include "actors/node/node_stepper.hpp"
-#include "actors/node/transfer_watch.hpp"
+#include "actors/node/step/node_stepper.hpp"
 
 #include <caf/typed_event_based_actor.hpp>
 

@@ -3,7 +3,7 @@
 #include "actors/compute/compute_service.hpp"
 #include "actors/links/link_model.hpp"
 #include "actors/node/protocol.hpp"
-#include "actors/node/release_policy.hpp"
+#include "actors/node/reports/release_policy.hpp"
 #include "actors/node/state_store.hpp"
 #include "actors/observation/event_sink.hpp"
 #include "actors/observation/progress_unit.hpp"

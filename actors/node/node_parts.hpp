@@ -1,17 +1,17 @@
 #pragma once
 
 #include "actors/compute/device_timeline.hpp"
-#include "actors/node/batch_metrics.hpp"
-#include "actors/node/event_tracer.hpp"
+#include "actors/node/membership/view_tracker.hpp"
+#include "actors/node/messaging/node_messenger.hpp"
+#include "actors/node/messaging/stall_tracker.hpp"
+#include "actors/node/model/training_state.hpp"
 #include "actors/node/node_config.hpp"
-#include "actors/node/node_messenger.hpp"
-#include "actors/node/node_reporter.hpp"
 #include "actors/node/node_status.hpp"
 #include "actors/node/privacy_budget.hpp"
+#include "actors/node/reports/event_tracer.hpp"
+#include "actors/node/reports/node_reporter.hpp"
 #include "actors/node/running_protocol.hpp"
-#include "actors/node/stall_tracker.hpp"
-#include "actors/node/training_state.hpp"
-#include "actors/node/view_tracker.hpp"
+#include "actors/node/step/batch_metrics.hpp"
 #include "messages/call_site.hpp"
 
 #include <caf/fwd.hpp>

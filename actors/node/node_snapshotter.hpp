@@ -1,8 +1,8 @@
 #pragma once
 
-#include "actors/node/node_membership.hpp"
+#include "actors/node/membership/node_membership.hpp"
 #include "actors/node/node_parts.hpp"
-#include "actors/node/node_stepper.hpp"
+#include "actors/node/step/node_stepper.hpp"
 
 #include <cstdint>
 

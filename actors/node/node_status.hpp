@@ -1,8 +1,8 @@
 #pragma once
 
-#include "actors/node/event_tracer.hpp"
-#include "actors/node/release_policy.hpp"
-#include "actors/node/training_state.hpp"
+#include "actors/node/model/training_state.hpp"
+#include "actors/node/reports/event_tracer.hpp"
+#include "actors/node/reports/release_policy.hpp"
 #include "messages/base/errors.hpp"
 #include "messages/call_site.hpp"
 #include "messages/error_code.hpp"

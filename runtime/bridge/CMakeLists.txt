@@ -1,42 +1,42 @@
 # The C++ side of Python executors, which run users' tasks and protocols.
 caps_sources(engine GROUP protocols
-  method_call.cpp
-  protocol_class.cpp
-  protocol_executor.cpp
-  python_compressor.cpp
-  python_federated.cpp
-  python_peer.cpp
-  python_protocol.cpp
-  shared_file.cpp
-  python_client_roles.cpp
-  python_peer_roles.cpp
-  python_role.cpp
-  python_server_roles.cpp
-  role_class.cpp
-  role_operations.cpp
-  file_exchanges.cpp
-  flower_roles.cpp
-  program_factory.cpp
-  program_role.cpp
-  program_timer.cpp
-  rank_operation.cpp
-  rank_role.cpp)
+  protocols/method_call.cpp
+  protocols/protocol_class.cpp
+  protocols/protocol_executor.cpp
+  protocols/python_compressor.cpp
+  protocols/python_federated.cpp
+  protocols/python_peer.cpp
+  protocols/python_protocol.cpp
+  transport/shared_file.cpp
+  protocols/python_client_roles.cpp
+  protocols/python_peer_roles.cpp
+  protocols/python_role.cpp
+  protocols/python_server_roles.cpp
+  protocols/role_class.cpp
+  protocols/role_operations.cpp
+  programs/file_exchanges.cpp
+  programs/flower_roles.cpp
+  programs/program_factory.cpp
+  programs/program_role.cpp
+  programs/program_timer.cpp
+  programs/rank_operation.cpp
+  programs/rank_role.cpp)
 
 caps_sources(engine GROUP tasks
-  forked_executor.cpp
-  gpu_reports.cpp
-  python_optimizer.cpp
-  python_task.cpp
-  python_training.cpp
-  python_executor.cpp
-  embedded_python.cpp
-  pending_steps.cpp
-  shared_heap.cpp
-  vector_heap.cpp
-  state_dict_form.cpp
-  wire_codec.cpp
-  executor_channel.cpp
-  executor_pool.cpp)
+  transport/forked_executor.cpp
+  transport/gpu_reports.cpp
+  tasks/python_optimizer.cpp
+  tasks/python_task.cpp
+  tasks/python_training.cpp
+  tasks/python_executor.cpp
+  transport/embedded_python.cpp
+  tasks/pending_steps.cpp
+  tasks/shared_heap.cpp
+  tasks/vector_heap.cpp
+  tasks/state_dict_form.cpp
+  transport/wire_codec.cpp
+  transport/executor_channel.cpp
+  tasks/executor_pool.cpp)
 
 # The runtime embeds the executor's code, so the two always match and tasks and
 # protocols run without the Python package.

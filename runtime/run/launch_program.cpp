@@ -4,7 +4,7 @@
 
 #include "runtime/run/launch_program.hpp"
 
-#include "runtime/bridge/program_factory.hpp"
+#include "runtime/bridge/programs/program_factory.hpp"
 #include "runtime/run/run_scenario.hpp"
 #include "runtime/scenario/writer.hpp"
 

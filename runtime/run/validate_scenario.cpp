@@ -7,7 +7,7 @@
 #include "models/data/private_data.hpp"
 #include "models/tensor/memory.hpp"
 #include "models/tensor/target_model.hpp"
-#include "runtime/bridge/gpu_reports.hpp"
+#include "runtime/bridge/transport/gpu_reports.hpp"
 #include "runtime/cluster/hosts/cluster_head.hpp"
 #include "runtime/engine/planning/client_independence.hpp"
 #include "runtime/engine/planning/communication_setup.hpp"

@@ -17,7 +17,7 @@ set(modules_actors
 set(modules_runtime
   os
   scenario/topology scenario/plugin scenario
-  bridge
+  bridge/transport bridge/tasks bridge/protocols bridge/programs
   engine/planning engine/snapshots engine/execution
   recording/format recording/store recording/debugger recording/merge
   recording/replay

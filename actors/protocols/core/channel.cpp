@@ -7,7 +7,7 @@
 
 #include "actors/protocols/core/channel.hpp"
 
-#include "actors/node/view_tracker.hpp"
+#include "actors/node/membership/view_tracker.hpp"
 #include "models/tensor/state_values.hpp"
 
 #include <fmt/format.h>

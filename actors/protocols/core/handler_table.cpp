@@ -5,7 +5,7 @@
 
 #include "actors/protocols/core/handler_table.hpp"
 
-#include "actors/node/event_tracer.hpp"
+#include "actors/node/reports/event_tracer.hpp"
 #include "messages/base/errors.hpp"
 #include "messages/base/registry.hpp"
 

@@ -19,8 +19,8 @@
 
 #include <fmt/format.h>
 
-#include "actors/node/flow_control.hpp"
-#include "runtime/bridge/forked_executor.hpp"
+#include "actors/node/messaging/flow_control.hpp"
+#include "runtime/bridge/transport/forked_executor.hpp"
 #include <algorithm>
 #include <array>
 #include <filesystem>

@@ -6,7 +6,7 @@
 #include "actors/clock/virtual_clock.hpp"
 #include "actors/clock/virtual_scheduler.hpp"
 #include "actors/network/network_injector.hpp"
-#include "actors/node/actor_object.hpp"
+#include "actors/node/messaging/actor_object.hpp"
 #include "messages/base/errors.hpp"
 #include "models/tensor/state_values.hpp"
 #include "runtime/engine/execution/event_sequencer.hpp"

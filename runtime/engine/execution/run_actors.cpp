@@ -9,7 +9,7 @@
 #include "actors/evaluation/evaluation_queue.hpp"
 #include "actors/membership/membership.hpp"
 #include "actors/network/network_injector.hpp"
-#include "actors/node/initial_weights.hpp"
+#include "actors/node/model/initial_weights.hpp"
 #include "messages/actors.hpp"
 #include "runtime/engine/execution/resumed_run.hpp"
 #include "runtime/engine/execution/spilling.hpp"

@@ -4,7 +4,7 @@
 
 #include "actors/clock/virtual_clock.hpp"
 #include "actors/clock/virtual_scheduler.hpp"
-#include "actors/node/actor_object.hpp"
+#include "actors/node/messaging/actor_object.hpp"
 #include "runtime/engine/execution/completion_observer.hpp"
 #include "runtime/engine/execution/event_sequencer.hpp"
 #include "runtime/engine/execution/resumed_run.hpp"

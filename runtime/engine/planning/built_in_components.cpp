@@ -5,9 +5,9 @@
 #include "runtime/engine/planning/built_in_components.hpp"
 
 #include "models/compression/external_compressor.hpp"
-#include "runtime/bridge/program_factory.hpp"
-#include "runtime/bridge/python_compressor.hpp"
-#include "runtime/bridge/python_protocol.hpp"
+#include "runtime/bridge/programs/program_factory.hpp"
+#include "runtime/bridge/protocols/python_compressor.hpp"
+#include "runtime/bridge/protocols/python_protocol.hpp"
 
 namespace caps {
 

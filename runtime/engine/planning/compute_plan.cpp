@@ -6,7 +6,7 @@
 #include "runtime/engine/planning/compute_plan.hpp"
 
 #include "actors/network/network_topology.hpp"
-#include "actors/node/message_projection.hpp"
+#include "actors/node/messaging/message_projection.hpp"
 #include "models/compression/external_compressor.hpp"
 #include "models/optim/optimizer_size.hpp"
 #include "runtime/engine/planning/data_loading.hpp"

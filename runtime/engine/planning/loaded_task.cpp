@@ -11,7 +11,7 @@
 #include "models/io/weights.hpp"
 #include "models/tensor/memory.hpp"
 #include "models/training/native_task.hpp"
-#include "runtime/bridge/python_task.hpp"
+#include "runtime/bridge/tasks/python_task.hpp"
 #include "runtime/engine/planning/data_metadata.hpp"
 #include "runtime/engine/planning/node_data.hpp"
 #include "runtime/engine/planning/validation_split.hpp"

@@ -6,7 +6,7 @@
 #include "runtime/engine/planning/metric_probe.hpp"
 
 #include "actors/evaluation/model_scorer.hpp"
-#include "actors/node/initial_weights.hpp"
+#include "actors/node/model/initial_weights.hpp"
 #include "models/data/private_data.hpp"
 #include "models/training/task_evaluation.hpp"
 #include "runtime/engine/planning/data_loading.hpp"

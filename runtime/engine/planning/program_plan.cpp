@@ -4,7 +4,7 @@
 
 #include "runtime/engine/planning/program_plan.hpp"
 
-#include "runtime/bridge/program_factory.hpp"
+#include "runtime/bridge/programs/program_factory.hpp"
 #include "runtime/scenario/writer.hpp"
 
 #include <fmt/format.h>

@@ -3,9 +3,9 @@
 
 #include "runtime/engine/planning/step_probe.hpp"
 
-#include "actors/node/initial_weights.hpp"
+#include "actors/node/model/initial_weights.hpp"
 #include "models/data/private_data.hpp"
-#include "runtime/bridge/gpu_reports.hpp"
+#include "runtime/bridge/transport/gpu_reports.hpp"
 
 #include <algorithm>
 #include <chrono>

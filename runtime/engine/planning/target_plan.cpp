@@ -4,7 +4,7 @@
 
 #include "runtime/engine/planning/target_plan.hpp"
 
-#include "actors/node/message_projection.hpp"
+#include "actors/node/messaging/message_projection.hpp"
 #include "actors/node/payload_tensor.hpp"
 #include "actors/protocols/core/group_sizes.hpp"
 #include "models/compression/selection.hpp"

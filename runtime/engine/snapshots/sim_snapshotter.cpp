@@ -9,7 +9,7 @@
 #include "actors/evaluation/evaluation_queue.hpp"
 #include "actors/evaluation/evaluator.hpp"
 #include "actors/network/network_injector.hpp"
-#include "actors/node/actor_object.hpp"
+#include "actors/node/messaging/actor_object.hpp"
 #include "models/io/state_archive.hpp"
 #include "models/tensor/state_values.hpp"
 #include "runtime/engine/snapshots/snapshot_storage.hpp"

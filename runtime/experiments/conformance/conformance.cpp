@@ -5,7 +5,7 @@
 #include "runtime/experiments/conformance/conformance.hpp"
 #include "runtime/recording/format/query.hpp"
 
-#include "runtime/bridge/python_protocol.hpp"
+#include "runtime/bridge/protocols/python_protocol.hpp"
 #include "runtime/engine/planning/built_in_components.hpp"
 #include "runtime/engine/planning/communication_setup.hpp"
 #include "runtime/experiments/conformance/fingerprint.hpp"

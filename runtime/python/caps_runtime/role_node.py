@@ -1,6 +1,7 @@
 """`RoleNode`, through which the handlers of a `Protocol` compute and communicate.
 
-Its methods forward each call to the runtime, where runtime/bridge/python_role executes it.
+Its methods forward each call to the runtime, where runtime/bridge/protocols/python_role executes
+it.
 """
 
 from __future__ import annotations

@@ -4,7 +4,7 @@
 #include "runtime/recording/format/recorded_gpu.hpp"
 
 #include "messages/base/printable.hpp"
-#include "runtime/bridge/gpu_reports.hpp"
+#include "runtime/bridge/transport/gpu_reports.hpp"
 #include "runtime/recording/format/query.hpp"
 
 #include <fmt/format.h>

@@ -7,7 +7,7 @@
 
 #include "messages/base/printable.hpp"
 #include "models/nets/numerics_revision.hpp"
-#include "runtime/bridge/forked_executor.hpp"
+#include "runtime/bridge/transport/forked_executor.hpp"
 #include "runtime/os/cpu_kernels.hpp"
 #include "runtime/os/recording_version.hpp"
 #include "runtime/os/version.hpp"

@@ -3,7 +3,7 @@
 
 #include "runtime/recording/replay/job_replay.hpp"
 
-#include "actors/node/gradient_runner.hpp"
+#include "actors/node/step/gradient_runner.hpp"
 
 #include <ATen/ops/empty_like.h>
 

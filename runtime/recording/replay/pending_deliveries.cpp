@@ -6,7 +6,7 @@
 #include "runtime/recording/replay/pending_deliveries.hpp"
 
 #include "actors/clock/virtual_clock.hpp"
-#include "actors/node/actor_object.hpp"
+#include "actors/node/messaging/actor_object.hpp"
 #include "actors/node/node.hpp"
 #include "actors/observation/event_sink.hpp"
 #include "messages/base/options.hpp"

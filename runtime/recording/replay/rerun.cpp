@@ -6,7 +6,7 @@
 
 #include "runtime/recording/replay/rerun.hpp"
 
-#include "actors/node/actor_object.hpp"
+#include "actors/node/messaging/actor_object.hpp"
 #include "actors/observation/event_sink.hpp"
 #include "actors/observation/start_sequence.hpp"
 #include "messages/actors.hpp"

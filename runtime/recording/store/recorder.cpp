@@ -14,7 +14,7 @@
 #include "messages/base/errors.hpp"
 #include "messages/base/options.hpp"
 #include "messages/error_code.hpp"
-#include "runtime/bridge/gpu_reports.hpp"
+#include "runtime/bridge/transport/gpu_reports.hpp"
 #include "runtime/engine/execution/run.hpp"
 #include "runtime/os/standard_streams.hpp"
 #include "runtime/os/this_process.hpp"

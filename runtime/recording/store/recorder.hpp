@@ -1,6 +1,6 @@
 #pragma once
 
-#include "actors/node/release_policy.hpp"
+#include "actors/node/reports/release_policy.hpp"
 #include "actors/observation/event_sink.hpp"
 #include "actors/observation/link_table.hpp"
 #include "actors/observation/run_observer.hpp"

@@ -5,8 +5,8 @@
 #include "runtime/recording/store/recording_metadata.hpp"
 
 #include "models/nets/numerics_revision.hpp"
-#include "runtime/bridge/forked_executor.hpp"
-#include "runtime/bridge/gpu_reports.hpp"
+#include "runtime/bridge/transport/forked_executor.hpp"
+#include "runtime/bridge/transport/gpu_reports.hpp"
 #include "runtime/engine/planning/data_metadata.hpp"
 #include "runtime/os/cpu_kernels.hpp"
 #include "runtime/os/version.hpp"

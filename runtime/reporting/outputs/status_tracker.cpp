@@ -7,8 +7,8 @@
 
 #include "runtime/reporting/outputs/status_tracker.hpp"
 
-#include "actors/node/initial_weights.hpp"
-#include "actors/node/message_projection.hpp"
+#include "actors/node/messaging/message_projection.hpp"
+#include "actors/node/model/initial_weights.hpp"
 #include "actors/node/node_config.hpp"
 #include "actors/node/payload_tensor.hpp"
 #include "messages/base/checked_arithmetic.hpp"

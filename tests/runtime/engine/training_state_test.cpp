@@ -1,10 +1,10 @@
 // Tests the training state of a planned node.
 
-#include "actors/node/training_state.hpp"
+#include "actors/node/model/training_state.hpp"
 
 #include "tests/support/catch.hpp"
 
-#include "actors/node/initial_weights.hpp"
+#include "actors/node/model/initial_weights.hpp"
 #include "tests/runtime/support/recorded_run.hpp"
 
 namespace training_state_test {

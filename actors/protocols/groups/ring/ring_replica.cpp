@@ -7,7 +7,7 @@
 
 #include "actors/protocols/groups/ring/ring_replica.hpp"
 
-#include "actors/node/message_projection.hpp"
+#include "actors/node/messaging/message_projection.hpp"
 #include "actors/node/payload_tensor.hpp"
 #include "actors/protocols/core/group_sizes.hpp"
 #include "actors/protocols/groups/ring/condensed_ring.hpp"

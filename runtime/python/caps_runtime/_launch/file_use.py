@@ -1,7 +1,7 @@
 """Records which files a node reads and writes, to detect communication through files.
 
 Such an exchange takes no simulated time. The runtime compares the nodes' reports, and warns if one
-node read what another wrote; see runtime/bridge/file_exchanges.hpp.
+node read what another wrote; see runtime/bridge/programs/file_exchanges.hpp.
 """
 
 from __future__ import annotations

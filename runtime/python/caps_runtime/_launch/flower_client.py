@@ -1,7 +1,7 @@
 """Runs the ClientApp of a launched Flower app for any client, and measures each call's work.
 
 The runtime turns that work into simulated time; see `flower_client` in
-runtime/bridge/flower_roles.cpp.
+runtime/bridge/programs/flower_roles.cpp.
 """
 
 from __future__ import annotations

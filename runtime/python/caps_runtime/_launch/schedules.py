@@ -1,6 +1,6 @@
 """The algorithms of a launched script's collectives, as the sends and receives of one rank.
 
-The rank's simulated node executes such a schedule; see runtime/bridge/rank_operation.hpp.
+The rank's simulated node executes such a schedule; see runtime/bridge/programs/rank_operation.hpp.
 
 Ranks count within the group. A slot names a tensor, and "" a message without data. A receive
 blocks the rest of the schedule, and a send does not. Costs are for n ranks and tensors of B bytes.

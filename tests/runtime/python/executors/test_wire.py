@@ -1,4 +1,4 @@
-"""The program and its executors declare the same records; see runtime/bridge/wire_codec.hpp."""
+"""The program and its executors declare the same records; see wire_codec.hpp."""
 
 import dataclasses
 import importlib
@@ -17,7 +17,7 @@ from caps_runtime._executor.transport.channel import records_of
 from caps_runtime._executor.transport.tensors import Tensors
 
 BRIDGE = Path(__file__).parents[4] / "runtime/bridge"
-FILES = [*BRIDGE.glob("*_wire.hpp"), *Path(transport.__file__).parent.glob("*_wire.py")]
+FILES = [*BRIDGE.glob("*/*_wire.hpp"), *Path(transport.__file__).parent.glob("*_wire.py")]
 EXECUTORS = {
     "program_wire": "_launch.executor",
     "protocol_wire": "_executor.protocols.protocol_executor",
@@ -55,7 +55,7 @@ def python_type(cpp_type, records):
 
 def cpp_structs(stem):
     """Yields the name, the fields as (name, type), and the type aliases of each struct."""
-    text = re.sub(r"//.*", "", (BRIDGE / f"{stem}.hpp").read_text())
+    text = re.sub(r"//.*", "", next(BRIDGE.glob(f"*/{stem}.hpp")).read_text())
     structs = re.findall(r"^struct (\w+) \{(|.*?\n)\};", text, re.M | re.S)
     assert len(structs) == len(re.findall(r"\bstruct\b", text))
     for name, body in structs:

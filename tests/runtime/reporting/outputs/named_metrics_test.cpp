@@ -4,9 +4,9 @@
 
 #include "actors/evaluation/model_scorer.hpp"
 #include "actors/evaluation/node_reports.hpp"
-#include "actors/node/batch_metrics.hpp"
 #include "actors/node/privacy_config.hpp"
-#include "actors/node/release_policy.hpp"
+#include "actors/node/reports/release_policy.hpp"
+#include "actors/node/step/batch_metrics.hpp"
 #include "actors/observation/row_state.hpp"
 #include "actors/observation/run_metrics.hpp"
 #include "models/io/state_archive.hpp"

@@ -1,7 +1,8 @@
 """Steps a task's optimizers with the state that a node passes to the executor.
 
 A state consists of one flat vector in shared memory per kind of tensor, such as "exp_avg.F32", and
-of its structure: all the rest, as JSON. The other side is runtime/bridge/python_optimizer.cpp.
+of its structure: all the rest, as JSON. The other side is
+runtime/bridge/tasks/python_optimizer.cpp.
 
 An optimizer `is_stock` if its step runs only PyTorch's own code, without hooks or replaced methods.
 """

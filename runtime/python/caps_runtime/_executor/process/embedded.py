@@ -1,7 +1,7 @@
 """Serves the tasks that run within the runtime's process, on a thread of their own.
 
 Separate processes would take turns on a GPU. Here a task shares the runtime's CUDA context, so the
-nodes' vectors need no copy. The C++ side is runtime/bridge/embedded_python.hpp.
+nodes' vectors need no copy. The C++ side is runtime/bridge/transport/embedded_python.hpp.
 """
 
 from __future__ import annotations

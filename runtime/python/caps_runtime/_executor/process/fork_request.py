@@ -1,7 +1,7 @@
 """The runtime's request to the fork server for a new executor, and the start of that server.
 
 The fork server has imported PyTorch, so executors that are forked from it start quickly.
-runtime/bridge/forked_executor.cpp sends the request.
+runtime/bridge/transport/forked_executor.cpp sends the request.
 
 `become_server` runs in a bare interpreter, so this module needs only the standard library.
 """

@@ -188,7 +188,7 @@ def _supervise(executor: int, request: ForkRequest) -> NoReturn:
         # Lets the client find its executors to measure their memory; see os/memory_meter.cpp.
         linux.set_process_name(f"caps:{request.client}")
         pytorch_version = getattr(sys.modules.get("torch"), "__version__", "").encode()
-        # The format is that of `executor_start_report` in runtime/bridge/forked_executor.cpp.
+        # The format is that of `executor_start_report` in forked_executor.cpp.
         with contextlib.suppress(ConnectionError):
             os.write(request.reports_fd, struct.pack("i59sx", executor, pytorch_version))
         os.write(request.reports_fd, struct.pack("i", os.waitpid(executor, 0)[1]))

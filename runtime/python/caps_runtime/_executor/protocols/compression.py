@@ -1,10 +1,11 @@
 """Runs a user's `Compressor`, and converts the parts of its result to bytes and back.
 
-A part is one named tensor or number. The other end is runtime/bridge/python_compressor.cpp.
+A part is one named tensor or number. The other end is
+runtime/bridge/protocols/python_compressor.cpp.
 
 A compressed vector travels as bytes. Each part is the length of its name, the index of its dtype
 and its number of dimensions (one byte each), its extents (four bytes each), its name and its data.
-actors/node/message_projection.cpp reads this format too.
+actors/node/messaging/message_projection.cpp reads this format too.
 """
 
 from __future__ import annotations

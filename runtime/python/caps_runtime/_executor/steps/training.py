@@ -1,4 +1,4 @@
-"""Computes gradients and local steps. The C++ side is runtime/bridge/python_training.cpp.
+"""Computes gradients and local steps. The C++ side is runtime/bridge/tasks/python_training.cpp.
 
 The results are bit for bit the same whether the model stays in the executor for several steps, or
 returns to its node after each. ``vectors.absorb`` takes over what the user's code has assigned to

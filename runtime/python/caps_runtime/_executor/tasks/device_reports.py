@@ -1,6 +1,6 @@
 """Tells the runtime about a task's accelerator, for the recording and for ``check``.
 
-The C++ side is runtime/bridge/gpu_reports.hpp.
+The C++ side is runtime/bridge/transport/gpu_reports.hpp.
 """
 
 from __future__ import annotations

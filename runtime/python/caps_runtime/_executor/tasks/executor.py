@@ -85,7 +85,7 @@ class Executor(RequestHandler):
     """Holds the user's model and data, and has one method for each request of the runtime.
 
     The first requests are `load` and `describe`. The others follow in any order.
-    runtime/bridge/task_wire.hpp documents them.
+    runtime/bridge/tasks/task_wire.hpp documents them.
     """
 
     records: ClassVar[ModuleType] = wire

@@ -23,7 +23,7 @@ _LAYOUTS = {torch.bool: Struct("?"), torch.int64: Struct("q"), torch.float64: St
 
 
 class Arena:
-    """A memory file that grows as either process needs it; see runtime/bridge/shared_file.hpp."""
+    """A memory file that grows as either process needs it; see shared_file.hpp."""
 
     def __init__(self, memory_fd: int) -> None:
         self._memory_fd = memory_fd

@@ -1,6 +1,7 @@
 """The messages that every kind of Python executor exchanges with the runtime.
 
-Each dataclass mirrors a struct of runtime/bridge/channel_wire.hpp, with the same order of fields.
+Each dataclass mirrors a struct of runtime/bridge/transport/channel_wire.hpp, with the same order of
+fields.
 """
 
 from dataclasses import dataclass

@@ -1,8 +1,8 @@
 """Encodes and decodes the messages between the runtime and an executor.
 
-Each message is a record: a dataclass of one of the modules `*_wire`. runtime/bridge/wire_codec.hpp
-describes the format. The annotations of records are read at run time, so their modules must not use
-``from __future__ import annotations``.
+Each message is a record: a dataclass of one of the modules `*_wire`.
+runtime/bridge/transport/wire_codec.hpp describes the format. The annotations of records are read at
+run time, so their modules must not use ``from __future__ import annotations``.
 
 This module does not import PyTorch, so that an executor can report a failure to import it.
 """

@@ -2,7 +2,7 @@
 
 The runtime keeps flat vectors in a shared memory file or on a GPU, and its requests refer to them
 by offset. This module maps them, protects read-only vectors from the user's code, and splits
-vectors into views. The C++ side is runtime/bridge/vector_heap.hpp.
+vectors into views. The C++ side is runtime/bridge/tasks/vector_heap.hpp.
 """
 
 from __future__ import annotations

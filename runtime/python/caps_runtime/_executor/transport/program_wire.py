@@ -5,7 +5,8 @@ the node executes in order: `StartOperation`, `Compute`, `CountStep`, `LogMetric
 `EndNode`. Only `Wait` has an answer, `Resume`. Times are in seconds, except that `now` is in
 simulated nanoseconds since the start of the run.
 
-Each dataclass mirrors a struct of runtime/bridge/program_wire.hpp, which has further details.
+Each dataclass mirrors a struct of runtime/bridge/programs/program_wire.hpp, which has further
+details.
 """
 
 from dataclasses import dataclass

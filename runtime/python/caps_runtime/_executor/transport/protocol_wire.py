@@ -6,8 +6,8 @@ class declares, and `CallMethod` for each call of a method. The method sends any
 the arena, a file of shared memory, so a message holds only their `Place`. A string `options` has
 the user's keys and values as JSON, and selects the instance of the class.
 
-Each dataclass mirrors a struct of runtime/bridge/protocol_wire.hpp. The methods in nodes.py,
-role_node.py and groups.py document the operations.
+Each dataclass mirrors a struct of runtime/bridge/protocols/protocol_wire.hpp. The methods in
+nodes.py, role_node.py and groups.py document the operations.
 """
 
 from dataclasses import dataclass

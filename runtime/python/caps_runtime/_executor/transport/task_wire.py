@@ -4,7 +4,7 @@ An executor is a Python process with the user's model and data, which serves any
 vectors stay in shared memory: an integer field such as `weights`, `buffers`, `gradient` or `values`
 is the byte offset of one. A parameter is given by its index in `Description.parameters`.
 
-Each dataclass mirrors a struct of runtime/bridge/task_wire.hpp, which has further details.
+Each dataclass mirrors a struct of runtime/bridge/tasks/task_wire.hpp, which has further details.
 """
 
 from dataclasses import dataclass, field
