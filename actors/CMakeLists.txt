@@ -156,7 +156,7 @@ caps_sources(actors GROUP node
   links/delay_injector.cpp
   links/link_model.cpp
   links/ring_layout.cpp
-  links/ring_timing.cpp
+  node/ring_timing.cpp
   links/link_traffic.cpp
   links/node_grid.cpp
   node/step/batch_metrics.cpp

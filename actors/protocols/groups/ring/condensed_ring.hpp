@@ -1,6 +1,6 @@
 #pragma once
 
-#include "actors/links/ring_timing.hpp"
+#include "actors/node/ring_timing.hpp"
 #include "actors/protocols/groups/ring/chunk_codec.hpp"
 #include "actors/protocols/groups/ring/ring_links.hpp"
 

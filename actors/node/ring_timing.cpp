@@ -1,7 +1,7 @@
 // Computes when the nodes of a ring complete an operation, without sending its
 // messages. A rank is a node's position in the ring.
 
-#include "actors/links/ring_timing.hpp"
+#include "actors/node/ring_timing.hpp"
 
 #include "actors/network/state_records.hpp"
 #include "models/tensor/state_values.hpp"
