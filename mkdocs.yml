@@ -34,18 +34,6 @@ plugins:
   - search:
       separator: '[\s\-,:=\[\]()"`/]+|\.(?!\d)'
   - offline
-  - mkdocstrings:
-      handlers:
-        python:
-          paths: [runtime/python]
-          options:
-            extensions: [griffe_sphinx] # reads the "#:" comments of attributes
-            filters: ["!^_"]
-            members_order: source
-            merge_init_into_class: true
-            show_root_toc_entry: false
-            show_source: false
-            show_symbol_type_heading: true
 
 markdown_extensions:
   - pymdownx.highlight
