@@ -12,7 +12,7 @@ RUN ./bootstrap run --version \
   && rm -rf build/conda-cache /root/.cache /var/lib/apt/lists/*
 
 ENV VIRTUAL_ENV=/opt/venv PATH=/opt/venv/bin:/opt/caps/build/tools:$PATH
-RUN build/conda/bin/python3 -m venv /opt/venv && pip install --no-cache-dir .
+RUN build/conda/bin/python3 -m venv /opt/venv && pip install --no-cache-dir -C program=false .
 
 WORKDIR /work
 CMD ["bash"]

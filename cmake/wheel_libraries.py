@@ -1,12 +1,13 @@
 """Bundles the program's conda-forge libraries and their licenses for the wheel.
 
-    wheel_libraries.py BUILD STAGE
+    wheel_libraries.py BUILD TOOLCHAIN STAGE
 
-Adds STAGE/install/lib and STAGE/licenses to the installation in STAGE/install.
+Adds STAGE/install/lib and STAGE/licenses to the installation in STAGE/install. LibTorch stays out:
+the program runs on that of the user's PyTorch.
 
 auditwheel does not fit: it refuses to bundle the newer C++ library that conda-forge's packages
-need, and it renames libraries that plugins link. The renaming is unnecessary here: Python never
-loads the bundled libraries, so they cannot clash with those of other wheels.
+need, and it renames libraries that plugins link. The renaming is unnecessary here: only the
+program loads the bundled libraries.
 """
 
 import json
@@ -23,10 +24,13 @@ from pathlib import Path
 SYSTEM_PATHS = {
     b"/share/terminfo": b"/etc/terminfo:/lib/terminfo:/usr/share/terminfo",
     b"/ssl/cacert.pem": b"/etc/ssl/cert.pem",
+    b"/ssl/cert.pem": b"/etc/pki/tls/cert.pem",  # OpenSSL's defaults, for an embedded Python
+    b"/ssl/certs": b"/etc/ssl/certs",
     b"": b"/nonexistent",
 }
 #: Libraries that conda.sh builds from source, so no conda package holds their licenses.
 UNPACKAGED = ("caf", "jemalloc", "libcsv")
+LIBTORCH = ("libtorch_cpu.so", "libc10.so")
 
 
 def fail(message):
@@ -40,23 +44,36 @@ def run(*command, **options):
     return result.stdout + result.stderr
 
 
-def loaded_libraries(program, glibc, folder):
-    """Returns the libraries in `folder` that the program loads.
+def needed_libraries(program, folder):
+    """Returns the libraries in `folder` that the program needs, directly or through each other."""
+    found, pending = set(), [program]
+    while pending:
+        needed = [
+            folder / name for name in run("patchelf", "--print-needed", pending.pop()).split()
+        ]
+        new = {file.resolve() for file in needed if file.exists()} - found
+        found |= new
+        pending += new
+    return found
 
-    Fails if the program needs anything but `folder` and the directory `glibc`, which holds the
-    oldest supported glibc.
-    """
+
+def check_bundle(program, glibc, bundle):
+    """Fails if the program needs anything but the bundle, LibTorch and the glibc in `glibc`."""
+    needed = run("patchelf", "--print-needed", program).split()
+    problems = [
+        name
+        for name in needed
+        if name not in LIBTORCH and not (bundle / name).exists() and not (glibc / name).exists()
+    ]
     # As for `ldd -r`, the dynamic loader lists the libraries and resolves all symbols.
     trace = {"LD_TRACE_LOADED_OBJECTS": "1", "LD_BIND_NOW": "1", "LD_WARN": "1"}
-    output = run(glibc / "ld-linux-x86-64.so.2", "--library-path", glibc, program, env=trace)
-    files = {Path(path).resolve() for path in re.findall(r"=> (.+) \(0x", output)}
-    problems = re.findall(r".*(?:not found|undefined symbol).*", output)
-    problems += [
-        str(file) for file in files if not file.is_relative_to(folder) and file.parent != glibc
-    ]
+    for library in bundle.glob("*.so*"):
+        output = run(glibc / "ld-linux-x86-64.so.2", "--library-path", glibc, library, env=trace)
+        files = {Path(path).resolve() for path in re.findall(r"=> (.+) \(0x", output)}
+        problems += re.findall(r".*(?:not found|undefined symbol).*", output)
+        problems += [str(file) for file in files if file.parent not in (bundle, glibc)]
     if problems:
-        fail("\n".join([f"{program} needs more than {folder} and the oldest glibc:", *problems]))
-    return {file for file in files if file.parent != glibc}
+        fail("\n".join([f"{program} needs more than {bundle} and the oldest glibc:", *problems]))
 
 
 def remove_prefix(library, prefix):
@@ -85,13 +102,13 @@ def use_system_terminfo_layout(library):
 
 def link_to_bundle(file, sonames, folder):
     """Makes a program or library load its dependencies from the wheel, instead of `folder`."""
-    # Wheels have no symbolic links, such as the one from libblas to OpenBLAS.
+    # Wheels have no symbolic links, such as the one from libsqlite3.so to its soname.
     for needed in run("patchelf", "--print-needed", file).split():
         soname = sonames.get((folder / needed).resolve(), needed)
         if soname != needed:
             run("patchelf", "--replace-needed", needed, soname, file)
     # RPATH, unlike RUNPATH, has priority over LD_LIBRARY_PATH.
-    path = "$ORIGIN" if file.parent.name == "lib" else "$ORIGIN/../lib"
+    path = "$ORIGIN" if file.parent.name == "lib" else "$ORIGIN/../lib:$ORIGIN/../../torch/lib"
     run("patchelf", "--force-rpath", "--set-rpath", path, file)
 
 
@@ -134,17 +151,16 @@ def copy_licenses(files, owners, prefix, folder):
     (folder / "packages.txt").write_text("\n".join(index) + "\n")
 
 
-def main(build, stage):
-    prefix, torch_prefix = build / "toolchain", build / "conda"
+def main(build, prefix, stage):
     glibc = Path(run(prefix / "bin/g++", "-print-sysroot").strip(), "lib64").resolve()
     program, bundle = stage / "install/bin/caps_runtime", stage / "install/lib"
-    owners = packages_by_file(prefix) | packages_by_file(torch_prefix)
-    libraries = loaded_libraries(build / "caps_runtime", glibc, build)
+    owners = packages_by_file(prefix)
+    libraries = needed_libraries(program, prefix / "lib")
     sonames = {
         file: run("patchelf", "--print-soname", file).strip() or file.name for file in libraries
     }
     copy_licenses(libraries | compiled_files(build), owners, prefix, stage / "licenses")
-    bundle.mkdir()
+    bundle.mkdir(exist_ok=True)
     for library, soname in sonames.items():
         run("strip", "-o", bundle / soname, library)
         link_to_bundle(bundle / soname, sonames, library.parent)
@@ -152,7 +168,7 @@ def main(build, stage):
             remove_prefix(bundle / soname, os.fsencode(library.parent.parent))
     use_system_terminfo_layout(bundle / "libtinfo.so.6")
     link_to_bundle(program, sonames, prefix / "lib")
-    loaded_libraries(program, glibc, bundle)  # fails unless the bundle is complete
+    check_bundle(program, glibc, bundle)
 
 
 if __name__ == "__main__":

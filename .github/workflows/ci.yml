@@ -4,6 +4,7 @@ on:
   pull_request:
   push:
     branches: [main]
+    tags: [v*]
   workflow_dispatch:
 
 permissions:
@@ -23,25 +24,43 @@ jobs:
       # The tests create network namespaces, and wait for orphans to be reaped.
       options: --init --privileged --shm-size=2g
     steps:
+      # The linters need the history, to tell which files are new.
+      - run: apt-get update && apt-get install --yes --no-install-recommends ca-certificates git
       - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0
       - run: .ci/run
 
   packages:
-    name: Wheel and manual
+    name: Wheel on a bare system, and manual
     runs-on: ubuntu-24.04
     timeout-minutes: 180
     steps:
       - uses: actions/checkout@v5
       - run: ./bootstrap wheel
       - run: sudo env HOME="$HOME" tests/wheel/run build/tests/wheel/systems sysroot
-      - uses: actions/upload-artifact@v6
-        with:
-          name: wheel
-          path: dist/*.whl
-          if-no-files-found: error
       - run: ./bootstrap docs
       - uses: actions/upload-artifact@v6
         with:
           name: manual
           path: build/manual
+          if-no-files-found: error
+
+  wheels:
+    name: Wheel for PyTorch ${{ matrix.torch }}
+    if: github.event_name != 'pull_request'
+    runs-on: ubuntu-24.04
+    timeout-minutes: 180
+    strategy:
+      fail-fast: false
+      matrix:
+        # The releases in SUPPORTED_TORCH of cmake/pip_backend.py.
+        torch: [2.10.0, 2.11.0, 2.12.0, 2.12.1, 2.13.0, 2.14.0, 2.14.1, 2.15.0, 2.16.0]
+    steps:
+      - uses: actions/checkout@v5
+      - run: ./bootstrap wheel ${{ matrix.torch }}
+      - uses: actions/upload-artifact@v6
+        with:
+          name: wheel-torch${{ matrix.torch }}
+          path: dist/*.whl
           if-no-files-found: error

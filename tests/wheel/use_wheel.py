@@ -52,23 +52,25 @@ def install_beside_torch():
     assert metadata.distribution("torch").read_text("RECORD") == torch_files
     version = shell("caps_runtime --version")
     print(version, "with PyTorch", metadata.version("torch"), "on Python", sys.version)
-    assert "OpenBLAS" in version
     assert "dirty_decay_ms:-1" in shell("MALLOC_CONF=confirm_conf:true caps_runtime --version")
 
 
 def check_bundle(prefix):
     files = {str(file): file.locate() for file in metadata.files("caps_runtime")}
-    for package in ("caf", "cli11", "gcc", "libcsv", "libopenblas", "libtorch", "openssl"):
+    for package in ("caf", "cli11", "gcc", "libcsv", "openssl"):
         assert any(f".dist-info/licenses/{package}/" in name for name in files), package
-    libraries = [file for name, file in files.items() if name.startswith("caps_runtime/lib/")]
-    assert libraries
+    libraries = [file for name, file in files.items() if re.match(r"caps_runtime/lib/lib", name)]
+    assert libraries and not any("torch" in library.name for library in libraries)
     # A cluster's modules may provide other libraries of the same names.
     Path("modules").mkdir()
     for library in libraries:
         paths = re.findall(re.escape(os.fsencode(prefix)) + b"[^\0]*", library.read_bytes())
         assert all(path.endswith((b".cpp", b".hpp")) for path in paths), paths  # in error messages
         Path("modules", library.name).touch()
-    shell(f"env LD_LIBRARY_PATH=modules {files['caps_runtime/bin/caps_runtime']} --version")
+    from caps_runtime import _bundle
+
+    path = _bundle.loader_variables().get("LD_LIBRARY_PATH", "/nonexistent")
+    shell(f"env LD_LIBRARY_PATH='modules:{path}' {_bundle.PROGRAM} --version")
 
 
 def download_dataset(certificates):

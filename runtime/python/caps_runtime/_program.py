@@ -22,7 +22,7 @@ from pathlib import Path
 from typing import Any, NamedTuple, TextIO
 from urllib.parse import unquote, urlparse
 
-from . import _fork_server, _private_tasks
+from . import _bundle, _fork_server, _private_tasks
 from ._callbacks import CallbackServer
 from ._console import unwrapped
 from ._errors import RunError, printable
@@ -55,13 +55,12 @@ def find() -> str:
         if program := shutil.which(chosen):
             return program
         raise FileNotFoundError(f"CAPS_RUNTIME={chosen}: not an executable file")
-    bundled = Path(__file__).parent / "bin/caps_runtime"
-    for candidate in (bundled, "caps_runtime", _clone() / "build/caps_runtime"):
+    for candidate in (_bundle.PROGRAM, "caps_runtime", _clone() / "build/caps_runtime"):
         if program := shutil.which(str(candidate)):
             return program
     raise FileNotFoundError(
-        "cannot find the caps_runtime executable; build it with `./bootstrap run --version` "
-        "in a clone, then set CAPS_RUNTIME to build/caps_runtime or add it to PATH"
+        "cannot find the caps_runtime executable, because only the Python package is installed; "
+        "run `pip install .` in a clone, or set CAPS_RUNTIME to the build/caps_runtime of one"
     )
 
 
@@ -96,12 +95,15 @@ def start(
         variables: Further environment variables.
         streams: `stdout` and `stderr`, as for `subprocess.Popen`.
     """
-    command = linux.command_tied_to_thread([find(), *arguments])
+    program = find()
+    loader = _bundle.loader_variables() if Path(program).resolve() == _bundle.PROGRAM else {}
+    command = linux.command_tied_to_thread([program, *arguments])
     with _fork_server.access() as server:
         return subprocess.Popen(
             command,
             env={
                 **os.environ,
+                **loader,
                 "CAPS_PYTHON": interpreter(),
                 **server.environment,
                 **_private_tasks.variables(),

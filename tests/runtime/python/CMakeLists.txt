@@ -35,8 +35,10 @@ caps_python_test(lint REQUIRES python.venv COMMAND ${bin}/ruff check --no-cache)
 caps_python_test(format REQUIRES python.venv COMMAND ${bin}/ruff format --no-cache --diff)
 caps_python_test(import_cycles REQUIRES python.venv COMMAND
   ${bin}/python -B -m pytest ${checks}/test_import_cycles.py)
+caps_python_test(api_page REQUIRES python.venv COMMAND
+  ${bin}/python -B cmake/manual/python_api.py --check)
 caps_python_test(pip_install REQUIRES python.venv COMMAND
-  ${bin}/python -m pip install --no-index --no-build-isolation .)
+  ${bin}/python -m pip install --no-index --no-build-isolation -C program=false .)
 
 # caps_pytest_folder(folder names...): python.<name> runs <folder>/test_<name>.py.
 function(caps_pytest_folder folder)
@@ -48,7 +50,7 @@ endfunction()
 
 caps_pytest_folder(commands
   bootstrap client console download entry_settings
-  install new_protocol python_commands refusals
+  install new_protocol pip_backend python_commands refusals
   shipped_scenarios)
 caps_pytest_folder(costs
   calibrate compute_time field_sizes memory prediction speedups target

@@ -47,9 +47,10 @@ def test_search_order_of_the_executable(tmp_path, capfd):
     """Each executable that the test adds takes precedence over all earlier ones."""
     clone = tmp_path / "my clone"
     shutil.copytree(ROOT / "runtime/python", clone / "runtime/python")
+    shutil.copytree(ROOT / "cmake", clone / "cmake")
     for name in ("CMakeLists.txt", "README.md", "pyproject.toml"):
         shutil.copy(ROOT / name, clone)
-    offline = ["--no-index", "--no-deps", "--no-build-isolation"]
+    offline = ["--no-index", "--no-deps", "--no-build-isolation", "-C", "program=false"]
     python("-m", "pip", "install", *offline, "--target", tmp_path / "site", clone)
 
     def run(**variables):
