@@ -23,6 +23,7 @@ from typing import Any
 from .. import _files, _pickled, _program, _scenario
 from .._errors import DataError, RunError
 from .._executor.user_code.read_log import file_state
+from .._executor.user_code.sources import FIXED_ATTRIBUTES
 from .packages import Packages
 from .program import READS_FILE, Queries
 from .source import tomllib
@@ -70,10 +71,12 @@ class Inputs:
         """Return whether the run in `folder`, which may be unfinished, had today's inputs."""
         try:
             earlier, reads = self.scenario_of(folder, scenario), _reads(folder)
-            if _pickled.without_layout(earlier) != _pickled.without_layout(scenario):
+            has_stamp = os.path.lexists(folder / _STAMP_FILE)
+            essence = _pickled.without_layout if has_stamp else _essence_of_schema_9
+            if essence(earlier) != essence(scenario):
                 return False
             files = self._known_inputs(earlier, declared)
-            if os.path.lexists(folder / _STAMP_FILE):
+            if has_stamp:
                 stamp = _files.read_json(folder / _STAMP_FILE)
             else:  # a run of schema 9 has no digests, so its inputs must be older than it
                 began = (folder / "scenario.toml").stat().st_mtime
@@ -88,6 +91,15 @@ class Inputs:
             )
         except (AttributeError, DataError, LookupError, OSError, TypeError, ValueError):
             return False
+
+    def runs_of_schema_9(self, name: str) -> list[Path]:
+        """Return the directories "table/row/column/`name`" in which such a study has left runs."""
+        folder = self._study_folder
+        return [
+            _files.beneath(folder, file.parent.relative_to(folder))
+            for file in sorted(folder.glob(f"*/*/*/{name}/summary.json"))
+            if not os.path.lexists(file.with_name(_STAMP_FILE))
+        ]
 
     def scenario_of(self, folder: Path, scenario: str) -> str:
         """Return the scenario of the run in `folder`; if it is valid, with today's keys."""
@@ -179,6 +191,14 @@ def _python() -> list[str]:
     # The interpreters of virtual environments are links to the same file, in different directories.
     places = [os.path.dirname(command), command]
     return [*map(os.path.realpath, places), os.environ.get("PYTHONPATH", ""), os.getcwd()]
+
+
+def _essence_of_schema_9(scenario: str) -> dict[str, Any]:
+    """Parse a scenario without its name, which had another form, and the mark of its upgrade."""
+    tables = tomllib.loads(_pickled.without_layout(scenario))
+    tables.pop("name", None)
+    tables.get("task", {}).get("options", {}).pop(FIXED_ATTRIBUTES, None)
+    return tables
 
 
 def _by_name(digests: dict[str, str]) -> list[tuple[str, str]]:

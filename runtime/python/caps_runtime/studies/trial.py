@@ -10,14 +10,14 @@ import difflib
 import io
 import math
 import os
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any
 
 from .. import _files
 from .._errors import DataError, InputError
 from .columns import RunColumns, as_number
-from .definition import TARGET_FIELDS, Candidate, Cell, Study
+from .definition import TARGET_FIELDS, Candidate, Cell, Study, slugify
 from .inputs import Inputs
 from .program import Queries
 from .target_cost import cost_of_target
@@ -160,6 +160,20 @@ class TrialFiles:
         Raises:
             InputError: The summary lacks the trial's metric.
         """
+        if os.path.lexists(trial.folder):
+            self._load(trial)
+            return
+        # A study of schema 9 named its directories differently, so look for the same scenario.
+        folders = self.inputs.runs_of_schema_9(trial.folder.name)
+        method = slugify(trial.cell.method)
+        for folder in sorted(folders, key=lambda folder: method not in folder.parts):
+            earlier = replace(trial, folder=folder)
+            self._load(earlier)
+            if earlier.outcome is not None:
+                trial.folder, trial.outcome, trial.values = folder, earlier.outcome, earlier.values
+                break
+
+    def _load(self, trial: Trial) -> None:
         if not self.inputs.are_unchanged(trial.folder, trial.scenario, trial.cell.inputs):
             return
         outcome = self.read_outcome(trial)

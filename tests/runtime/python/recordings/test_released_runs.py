@@ -129,3 +129,35 @@ def test_a_study_reuses_its_runs(sandbox, runs):
     table.write_text(table.read_text() + "1,2,3,0\n")
     sandbox.command(*study)
     assert contents(trial) != before
+
+
+@pytest.mark.parametrize("schema", [9])
+def test_a_study_finds_runs_in_the_directories_of_schema_9(sandbox, runs):
+    """Such a study ran each scenario as any other run, in "table/row/column/seed-N"."""
+    project, table = runs.parent, runs / "study/my-table"
+    for name in "federated", "task", "allreduce":
+        shutil.copytree(runs / name, table / name / "value/seed-1")
+    # A study repeats the Python code of a project that has moved.
+    index = table / "task/value/seed-1/sources/sha256sums.txt"
+    index.write_text(f"{index.read_text().split()[0]}  {project / 'task.py'}\n")
+    (project / "intervals.toml").write_text((RELEASED / "project/intervals.toml").read_text())
+    (project / "study.toml").write_text("""
+        seeds = [1]
+        metric = "mean_test_loss"
+        base = "federated.toml"
+        methods.renamed = {}
+        methods.task.base = "task.toml"
+        methods.federated.training.rounds = 2
+    """)
+
+    def folders():
+        trials = caps.study(project / "study.toml", out=table.parent, jobs=1, quiet=True).runs
+        return [folder.relative_to(table.parent).parts[:-1] for folder in trials["folder"]]
+
+    before = contents(table)
+    reused = [("my-table", name, "value") for name in ("federated", "task")]
+    assert folders() == [*reused, ("federated",)]
+    data = project / "table.csv"
+    data.write_text(data.read_text() + "1,2,3,0\n")
+    assert folders()[0] == ("renamed",)
+    assert contents(table) == before

@@ -19,15 +19,12 @@ from ...task import Task
 from ..devices import prepare_devices
 from ..errors import TaskError
 from ..transport.task_wire import Settings
-from .sources import SOURCES, is_library_file, source_directory
-
-#: The option by which runtime/scenario/scenario_upgrade.cpp marks the task of a run of schema 9.
-_FIXED_ATTRIBUTES = "_fixed_attributes"
+from .sources import FIXED_ATTRIBUTES, SOURCES, is_library_file, source_directory
 
 
 def has_fixed_attributes(settings: Settings) -> bool:
     """Whether the task continues a run whose buffers have no room for the model's attributes."""
-    return _FIXED_ATTRIBUTES in json.loads(settings.options)
+    return FIXED_ATTRIBUTES in json.loads(settings.options)
 
 
 def load_task(settings: Settings) -> tuple[Task, list[bytes]]:
@@ -50,7 +47,7 @@ def load_task(settings: Settings) -> tuple[Task, list[bytes]]:
             "caps_runtime.Task; an installed module that defines tasks must import caps_runtime"
         )
     options = json.loads(settings.options)
-    options.pop(_FIXED_ATTRIBUTES, None)
+    options.pop(FIXED_ATTRIBUTES, None)
     task = function(**options)
     _check(task, name)
     # A stored run of a GPU also opens on a machine without one.

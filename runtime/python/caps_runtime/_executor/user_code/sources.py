@@ -19,6 +19,9 @@ from pathlib import Path
 from types import CodeType, ModuleType
 from typing import Any
 
+#: The option by which runtime/scenario/scenario_upgrade.cpp marks the task of a run of schema 9.
+FIXED_ATTRIBUTES = "_fixed_attributes"
+
 
 def is_library_file(path: str) -> bool:
     """Whether a source file is in the standard library or packages of any interpreter."""
