@@ -39,7 +39,8 @@ caps_sources(engine GROUP planning
   planning/step_probe.cpp
   planning/target_plan.cpp
   planning/training_plan.cpp
-  planning/validation_split.cpp)
+  planning/validation_split.cpp
+  planning/weights_split.cpp)
 
 caps_sources(engine GROUP execution
   execution/real_compute.cpp

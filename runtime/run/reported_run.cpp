@@ -14,6 +14,7 @@
 #include "runtime/engine/planning/membership_plan.hpp"
 #include "runtime/engine/planning/metric_probe.hpp"
 #include "runtime/engine/planning/privacy_ledgers.hpp"
+#include "runtime/engine/planning/weights_split.hpp"
 #include "runtime/engine/snapshots/run_archive.hpp"
 #include "runtime/engine/snapshots/server_snapshot.hpp"
 #include "runtime/os/file_descriptors.hpp"
@@ -471,8 +472,7 @@ void add_weight_writers(const run_plan& plan, const report_options& options,
   run_metadata["scenario"] = plan.scenario.name;
   if (run_metadata.contains(data_digest_key)
       && plan.scenario.task.python.empty())
-    run_metadata[split_seed_key]
-      = std::to_string(plan.scenario.held_out_seed());
+    run_metadata.merge(split_metadata(plan.scenario));
   if (plan.facts.has_weights)
     all.watch(all.add<weight_files>(plan, out, run_metadata));
   if (intervals_of(plan).checkpoint > 0 || plan.scenario.checkpoint_best)

@@ -15,6 +15,7 @@
 #include "runtime/engine/planning/data_metadata.hpp"
 #include "runtime/engine/planning/node_data.hpp"
 #include "runtime/engine/planning/validation_split.hpp"
+#include "runtime/engine/planning/weights_split.hpp"
 #include "runtime/scenario/parameter_roles.hpp"
 #include "runtime/scenario/source_files.hpp"
 #include "runtime/scenario/tensor_policies.hpp"
@@ -26,7 +27,6 @@
 
 #include <algorithm>
 #include <cctype>
-#include <charconv>
 #include <filesystem>
 #include <utility>
 
@@ -95,30 +95,6 @@ dataset_pair read_scenario_data(const scenario& scenario,
       "set task.python",
       e.what()));
   }
-}
-
-/// Refuses initial weights that were trained on another random split of the
-/// same file, and thus on most of this run's test samples.
-void check_split_of_weights(const scenario& scenario, data_source source,
-                            const dataset_pair& data) {
-  if (scenario.splits_by_run() || !scenario.node_path.empty()
-      || !scenario.data.factory()->reads_files())
-    return;
-  auto saved = read_safetensors_header(scenario.init_from,
-                                       checksums::verified_if_present)
-                 .metadata;
-  // A file without the entry was split by its run's seed. Try the present one.
-  source.seed = static_cast<uint64_t>(scenario.seed);
-  const auto& text = saved[split_seed_key];
-  std::from_chars(text.data(), text.data() + text.size(), source.seed);
-  const auto& digest = saved[data_digest_key];
-  if (source.seed != scenario.held_out_seed() && !digest.empty()
-      && digest != data_digest(data)
-      && digest == data_digest(read_scenario_data(scenario, source)))
-    throw input_error(fmt::format(
-      "model.init_from: {} was trained on another split of the same data, and "
-      "thus on this run's test samples; set data.split_seed = {}",
-      scenario.init_from, source.seed));
 }
 
 /// Loads [data] with the preprocessing of the initial weights, if any.
