@@ -46,6 +46,7 @@ set(archive ${CMAKE_CURRENT_BINARY_DIR}/executor_archive.cpp)
 set(executor_files
   __init__.py devices.py errors.py linux.py names.py
   data/__init__.py data/augmentation.py data/datasets.py data/loader.py
+  data/random_splits.py
   data/overlap.py data/prefetch.py data/samplers.py data/shard_checks.py
   data/streams.py
   evaluation/__init__.py evaluation/accumulator.py

@@ -241,33 +241,34 @@ std::string inline_table_to_json(const std::string& text) {
 python_executor_config task_executor_config(const scenario& scenario) {
   auto servers = scenario.protocol.factory()->servers();
   auto splits_optimizer = servers.servers > 1 || scenario.tensors != "{}";
-  auto checks_holdouts = !scenario.splits_by_run(); // a stored run must open
-  return {
-    .settings
-    = {.seed = scenario.seed,
-       .nodes = scenario.nodes,
-       .batch_size = scenario.batch_size,
-       .dtype = scenario.dtype,
-       .autocast = scenario.task.autocast,
-       .init_from = scenario.init_from,
-       .entry_point = scenario.task.python,
-       .options = inline_table_to_json(scenario.task.arguments),
-       .node_sizes = scenario.node_sizes,
-       .drop_last = scenario.drop_last,
-       .accumulation_steps = scenario.accumulation_steps,
-       .privacy_level = scenario.privacy.level,
-       .noises_uploads = scenario.privacy.noise_at == "clients",
-       .hides_failures = scenario.clock == "real",
-       .splits_optimizer = splits_optimizer,
-       .is_federated = servers.rounds.has_value(),
-       .saves_frozen = scenario.checkpoint_tensors == "all",
-       .device_slot = own_device_share().slot(0),
-       .holds_out_validation
-       = checks_holdouts && (scenario.validation > 0 || scenario.folds > 0),
-       .holds_out_tests = checks_holdouts && scenario.client_holdout > 0},
-    .heap = std::make_shared<shared_heap>(),
-    .sources = scenario.sources,
-    .timeout = scenario.task.timeout};
+  task_wire::holdout_checks holdouts;
+  if (!scenario.splits_by_run()) // a stored run must open
+    holdouts
+      = {.takes_validation = scenario.validation > 0 || scenario.folds > 0,
+         .takes_tests = scenario.client_holdout > 0,
+         .has_other_seed = scenario.seed != scenario.split_seed};
+  return {.settings = {.seed = scenario.seed,
+                       .nodes = scenario.nodes,
+                       .batch_size = scenario.batch_size,
+                       .dtype = scenario.dtype,
+                       .autocast = scenario.task.autocast,
+                       .init_from = scenario.init_from,
+                       .entry_point = scenario.task.python,
+                       .options = inline_table_to_json(scenario.task.arguments),
+                       .node_sizes = scenario.node_sizes,
+                       .drop_last = scenario.drop_last,
+                       .accumulation_steps = scenario.accumulation_steps,
+                       .privacy_level = scenario.privacy.level,
+                       .noises_uploads = scenario.privacy.noise_at == "clients",
+                       .hides_failures = scenario.clock == "real",
+                       .splits_optimizer = splits_optimizer,
+                       .is_federated = servers.rounds.has_value(),
+                       .saves_frozen = scenario.checkpoint_tensors == "all",
+                       .device_slot = own_device_share().slot(0),
+                       .holdouts = holdouts},
+          .heap = std::make_shared<shared_heap>(),
+          .sources = scenario.sources,
+          .timeout = scenario.task.timeout};
 }
 
 } // namespace

@@ -23,6 +23,17 @@ namespace caps::task_wire {
 
 // -- startup ------------------------------------------------------------------
 
+/// What the executor must check about held-out samples.
+struct holdout_checks {
+  /// Whether the scenario holds out training samples for validation or testing,
+  /// which then must not be augmented.
+  bool takes_validation = false;
+  bool takes_tests = false;
+  /// Whether the run's seed differs from `data.split_seed`, and so must not
+  /// select the task's own sets.
+  bool has_other_seed = false;
+};
+
 /// The scenario's keys that an executor needs.
 struct settings {
   int64_t seed = 0;
@@ -52,10 +63,7 @@ struct settings {
   bool saves_frozen = true;
   /// Selects a GPU (see `device_share`), and must not affect results.
   uint64_t device_slot = 0;
-  /// Whether the scenario holds out training samples for validation or testing,
-  /// so that the executor must check that they are not augmented.
-  bool holds_out_validation = false;
-  bool holds_out_tests = false;
+  holdout_checks holdouts{};
 };
 
 /// The reply to `load`.

@@ -4,6 +4,7 @@ import random
 
 import torch
 from torch import nn
+from torch.utils.data import ConcatDataset, Subset, random_split
 
 import caps_runtime as caps
 
@@ -57,6 +58,31 @@ def numbered(sizes=None):
     values = 2.0 ** torch.arange(sum(sizes or [20]), dtype=torch.float64)
     train = values if sizes is None else lambda node: values.split(sizes)[node]
     return caps.Task(nn.Linear(1, 1).double(), train, values, loss)
+
+
+class Doubled(torch.utils.data.Dataset):
+    def __init__(self, source):
+        self.source = source
+
+    def __len__(self):
+        return len(self.source)
+
+    def __getitem__(self, index):
+        return 2 * self.source[index]
+
+
+def own_split(form):
+    values, model = torch.arange(30.0), nn.Linear(1, 1)
+    if form == "own_seed":
+        torch.manual_seed(0)
+    generator = {"generator": torch.Generator().manual_seed(2)} if form == "own_generator" else {}
+    parts = random_split(values, [10] * 3, **generator)
+    if form == "shards":  # only the nodes' shares are random
+        return caps.Task(model, lambda node: parts[node], Subset(-values, range(10)), loss)
+    if form == "wrapped":
+        validation = ConcatDataset([Doubled(Subset(values / 2, parts[1].indices))])
+        return caps.Task(model, parts[0], -values, loss, validation=validation)
+    return caps.Task(model, parts[0], parts[1], loss)
 
 
 def episodes():

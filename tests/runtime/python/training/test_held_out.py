@@ -69,6 +69,53 @@ def test_weights_from_another_split_are_refused(box):
     box.check("table", start, "data.path=other.csv")
 
 
+def test_a_larger_test_set_than_that_of_the_weights_is_refused(box):
+    box.train("table", "training.steps=1", out="first")
+    start = "model.init_from=first/0.safetensors"
+    larger = "data.test_fraction=0.5"
+    assert "set data.test_fraction = 0.3" in box.train("table", start, larger, code=2)
+    output = box.train("table", start, larger, "data.split_seed=2", code=2)
+    assert "set data.split_seed = 1 and data.test_fraction = 0.3" in output
+    smaller = "data.test_fraction=0.2"
+    box.check("table", start, smaller)
+    assert "set data.split_seed = 1" in box.train(
+        "table", start, smaller, "data.split_seed=2", code=2
+    )
+
+
+def test_only_the_fraction_decides_the_split_of_a_text(box):
+    (box.path / "text.txt").write_text(" ".join(map(str, range(300))))
+    (box.path / "text.toml").write_text("""
+        nodes.count = 1
+        data = { name = "text", path = "text.txt", context_length = 4 }
+        model = { name = "gpt", layers = 1, heads = 1, width = 4 }
+        training = { steps = 1, batch_size = 2 }
+    """)
+    box.train("text", out="first")
+    start = "model.init_from=first/0.safetensors", "data.split_seed=2"
+    box.check("text", *start, "data.test_fraction=0.05")
+    output = box.train("text", *start, "data.test_fraction=0.2", code=2)
+    assert "; set data.test_fraction = 0.1" in output
+
+
+@pytest.mark.parametrize(
+    ("form", "settings", "refused"),
+    [
+        ("plain", ["seed=2"], "Task.test"),
+        ("wrapped", ["seed=2"], "Task.validation"),
+        ("plain", ["seed=2", "data.split_seed=2"], None),
+        ("plain", ["seed=2", "data.split_seed=-1"], None),
+        ("own_generator", ["seed=2"], None),
+        ("own_seed", ["seed=2"], None),
+        ("shards", ["seed=2"], None),
+    ],
+)
+def test_a_tasks_own_split_must_not_follow_the_seed(box, form, settings, refused):
+    task = f"task={{python='held_out.py:own_split', options.form='{form}'}}"
+    output = box.train("task", task, *settings, code=2 if refused else 0)
+    assert not refused or f"{refused} comes from a random_split" in output
+
+
 def test_a_run_that_was_stored_without_the_key_keeps_its_split(box):
     box.train("table", "seed=5", "data.split_seed=-1", "training.steps=20")
     file = box.path / "out/scenario.toml"

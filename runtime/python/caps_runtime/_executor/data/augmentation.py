@@ -21,9 +21,9 @@ def check_held_out_samples(
 
     `seed` seeds all random generators. A `PrivateSplit` checks each dataset when it builds it.
     """
-    if settings.holds_out_validation and task.validation is None:
+    if settings.holdouts.takes_validation and task.validation is None:
         advice = "pass a set without random transforms as Task.validation"
-    elif settings.holds_out_tests:
+    elif settings.holdouts.takes_tests:
         advice = (
             "replace evaluation.client_holdout with a function of the node as Task.test, whose "
             "sets have no random transforms"

@@ -40,6 +40,7 @@ from ..data.datasets import (
 from ..data.loader import Loader
 from ..data.overlap import OverlapCheck
 from ..data.prefetch import Request
+from ..data.random_splits import RandomSplits
 from ..data.streams import StreamSplit
 from ..devices import count_and_free_bytes, is_out_of_memory, to_device
 from ..errors import ProtocolError, TaskError, format_error
@@ -136,7 +137,9 @@ class Executor(RequestHandler):
         settings = self._settings = request.settings
         seed_generators(settings.seed)
         earlier = process_settings()
-        task = self._load_task()
+        random_splits = RandomSplits(settings.seed)
+        with random_splits.watching():
+            task = self._load_task()
         # A private run must survive a pass that makes the GPU unusable.
         if self._privacy_level() != "none":
             self._obstacle = "the run is private"
@@ -151,6 +154,8 @@ class Executor(RequestHandler):
             self._obstacle = "the program is built for another PyTorch, or Python has no libpython"
         self._objective = Objective(task, settings.autocast)
         self._splits, warnings = open_splits(task, settings, self._objective.device)
+        if settings.holdouts.has_other_seed:
+            random_splits.check(self._splits)
         self._shard_warnings = warnings["train"]
         self._warnings += [text for found in warnings.values() for text in found]
         self._loader = Loader(task, self._splits["train"], settings)

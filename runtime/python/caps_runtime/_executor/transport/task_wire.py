@@ -17,6 +17,15 @@ from .tensors import Tensors
 
 
 @dataclass
+class HoldoutChecks:
+    #: Whether the scenario holds out training samples for validation, and for testing.
+    takes_validation: bool = False
+    takes_tests: bool = False
+    #: Whether the run's seed differs from `data.split_seed`.
+    has_other_seed: bool = False
+
+
+@dataclass
 class Settings:
     seed: int
     nodes: int
@@ -41,9 +50,7 @@ class Settings:
     is_federated: bool = False
     saves_frozen: bool = True
     device_slot: UInt64 = 0
-    #: Whether the scenario holds out training samples for validation, and for testing.
-    holds_out_validation: bool = False
-    holds_out_tests: bool = False
+    holdouts: HoldoutChecks = field(default_factory=HoldoutChecks)
 
 
 @dataclass
