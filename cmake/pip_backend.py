@@ -84,7 +84,7 @@ def dynamic_wheel(settings: Mapping[str, Any]) -> dict[str, bool]:
 def _read(config_settings: Settings | None) -> tuple[bool, Settings]:
     """Returns whether to compile the program, and the settings for scikit-build-core."""
     settings = dict(config_settings or {})
-    program = settings.pop("program", "false")
+    program = settings.pop("program", "true")
     if program not in ("true", "false"):
         sys.exit(f"error: -C program: expected true or false, found {program!r}")
     if program == "false" or _IS_STAGED:
