@@ -11,7 +11,7 @@ import json
 import signal
 import threading
 import time
-from collections import Counter
+from collections import Counter, defaultdict
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from typing import Any
@@ -54,6 +54,8 @@ class TrialPool:
         self._files = files
         self._log = log
         self._losses: Counter[Trial] = Counter()
+        #: The last position of each node that the callbacks have seen.
+        self._last_rows: defaultdict[Trial, dict[str, int]] = defaultdict(dict)
         self._active_at = time.monotonic()
         self._allocation = allocation = Allocation() if options.slurm else None
         self._threads = options.threads or (allocation.cpus_per_task if allocation else None)
@@ -128,6 +130,11 @@ class TrialPool:
 
     def _pass_row(self, trial: Trial, fields: dict[str, str]) -> bool:
         """Give a row of metrics.csv to the callbacks, and return whether they end the trial."""
+        # A resumed or repeated trial sends its earlier rows again.
+        position, last = int(fields[trial.position_key]), self._last_rows[trial]
+        if position <= last.get(fields["node"], -1):
+            return False
+        last[fields["node"]] = position
         candidate = dict(trial.candidate.values) if trial.candidate else None
         cell = trial.cell
         info = TrialInfo(trial.name, cell.method, cell.setting, trial.seed, candidate, trial.folder)
@@ -302,7 +309,10 @@ class _Execution:
 
     def _handle(self, message: dict[str, Any]) -> None:
         if "node" in message:
-            self.child.send(self._pass_row(self.trial, message))
+            # Stopping a trial adds a partial evaluation, which resuming it would replace.
+            is_stopping = self._was_stopped or self._interrupts
+            is_partial = is_stopping and int(message[self.trial.position_key]) > self.trial.position
+            self.child.send(not is_partial and self._pass_row(self.trial, message))
             return
         if "error" in message:
             self._error = message["error"]

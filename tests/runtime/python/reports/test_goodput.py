@@ -60,7 +60,7 @@ def test_all_methods_have_the_denominator_of_the_hardware(train, settings, possi
     [
         "{name='sync_sgd', backup_workers=1}",
         "{name='sync_sgd', backup_workers=1, servers=2}",
-        "{name='ringmaster_asgd', threshold=5}",
+        "{name='ringmaster_asgd', delay_threshold=5}",
     ],
 )
 def test_discarded_gradients_do_not_count(train, protocol):

@@ -12,8 +12,8 @@ import caps_runtime as caps
 #: round and a part of the second.
 SCENARIO = """
 nodes.count = 4
-data = { name = "csv", path = "data", client_id = "user", regression = true }
-model.name = "least_squares"
+data = { name = "csv", path = "data", client_id = "user" }
+model.name = "logistic"
 training = { rounds = 5, batch_size = 0 }
 compute.step_time = "100ms"
 protocol = { name = "fedavg", local_steps = 5, deadline = "1s" }
@@ -27,7 +27,7 @@ COUNTS = ["sampled", "accepted", "late", "lost"]
 
 @pytest.fixture
 def box(sandbox):
-    rows = [f"{user},{x},{x * size}\n" for user, size in SAMPLES.items() for x in range(size)]
+    rows = [f"{user},{x},{x % 2}\n" for user, size in SAMPLES.items() for x in range(size)]
     (sandbox.path / "data").mkdir()
     for split in "train", "test":
         (sandbox.path / f"data/{split}.csv").write_text("user,x,y\n" + "".join(rows))

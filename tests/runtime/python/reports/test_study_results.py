@@ -153,13 +153,15 @@ def test_latex_uses_booktabs(table):
         r" & \multicolumn{4}{c}{IID} & \multicolumn{4}{c}{skewed} \\",
         r"\cmidrule(lr){2-5} \cmidrule(lr){6-9}",
     ]
-    assert lines[4:7] == [
+    costs = r" & 70 \% (s) & 70 \% (MB) & rate"
+    assert lines[4:8] == [
         "method" + 2 * " & test & time to & traffic to & learning" + r" \\",
-        2 * r" & accuracy (\%) & 70 \% (s) & 70 \% (MB) & rate" + r" \\",
+        rf" & accuracy (\%){costs} & accuracy{costs} \\",
+        r" &  &  &  &  & (\%) &  &  &  \\",
         r"\midrule",
     ]
-    assert lines[8].startswith(r"A\&B\_1 & 78.00$\pm$0.00 & \textbf{0.50$\pm$0.00} & ")
-    assert lines[9:] == [r"\bottomrule", r"\end{tabular}}"]
+    assert lines[9].startswith(r"A\&B\_1 & 78.00$\pm$0.00 & \textbf{0.50$\pm$0.00} & ")
+    assert lines[10:] == [r"\bottomrule", r"\end{tabular}}"]
 
 
 def test_latex_spells_out_greek_letters():
