@@ -106,7 +106,7 @@ execution::execution(const run_plan& plan, run_settings& settings,
                      std::optional<hosts_file> hosts)
   : plan_(plan), settings_(settings), hosts_(std::move(hosts)) {
   if (!settings.resumes || plan.scenario.clock == "real")
-    require_independent_clients(plan.scenario);
+    require_independence(plan);
   if (hosts_) // each host checks its own memory
     settings.processes = hosts_->all().size();
   else

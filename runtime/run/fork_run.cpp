@@ -127,7 +127,7 @@ public:
     try {
       simulate_real_clock();
       plan_ = plan_fork_at_start(plan_.scenario, options_.settings, registry_);
-      require_independent_clients(plan_.scenario);
+      require_independence(plan_);
       check_selected_metrics(plan_);
     } catch (const input_error&) {
       remove_new_traces();
@@ -228,7 +228,7 @@ private:
 
   /// Changes the plan so that the new settings apply after event `after`.
   void change_plan(int64_t after) {
-    require_independent_clients(plan_.scenario, options_.settings);
+    require_independence(plan_.scenario, options_.settings);
     auto changes = options_.settings;
     // A new length applies to the whole plan. The other settings become a
     // change that takes effect during the run.

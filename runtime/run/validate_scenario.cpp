@@ -643,7 +643,7 @@ exit_code validate_scenario(const run_options& options,
     print_program(plan, options);
     return exit_code::success;
   }
-  require_independent_clients(plan.scenario);
+  require_independence(plan);
   check_selected_metrics(plan);
   auto classes = count_classes(plan, plan.findings);
   setup.end();

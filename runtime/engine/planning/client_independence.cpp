@@ -1,15 +1,18 @@
 // Refuses the settings by which one client could change what the others
-// contribute to a sum that the server noises.
+// contribute to a sum that the server noises, and the same for samples.
 // runtime/docs/reference/features.md lists them.
 
 #include "runtime/engine/planning/client_independence.hpp"
 
+#include "actors/node/privacy_config.hpp"
 #include "messages/base/errors.hpp"
+#include "models/data/published_data.hpp"
 #include "runtime/scenario/reader.hpp"
 
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <optional>
 
 namespace caps {
 
@@ -29,8 +32,6 @@ std::string coupling_error(std::string_view key, std::string_view effect,
 
 constexpr std::string_view moves_faults
   = "change in which round others fail or return";
-
-} // namespace
 
 std::optional<std::string> find_client_coupling(const scenario& scenario) {
   if (!has_server_noise(scenario))
@@ -58,15 +59,45 @@ std::optional<std::string> find_client_coupling(const scenario& scenario) {
   return std::nullopt;
 }
 
-void require_independent_clients(const scenario& scenario) {
-  if (auto text = find_client_coupling(scenario))
-    throw input_error(*text);
+/// Whether the labels of real data decide which node gets a sample. One label
+/// can then move many samples, and the nodes' sizes count the classes.
+bool divides_by_labels(const run_plan& plan) {
+  const auto& scenario = plan.scenario;
+  auto is_users_data
+    = !scenario.task.python.empty()
+      || (scenario.data.factory()->reads_files()
+          && !published_datasets().contains(scenario.data.name()));
+  return scenario.clock == "real" && is_users_data
+         && plan.data.clients.train.empty() && plan.data.node_sizes.empty()
+         && !scenario.partition.factory()->is_iid()
+         && scenario.partition.name() != "contiguous";
 }
 
-void require_independent_clients(const scenario& scenario,
-                                 const std::vector<std::string>& changes) {
+} // namespace
+
+void require_independence(const run_plan& plan) {
+  if (auto text = find_client_coupling(plan.scenario))
+    throw input_error(*text);
+  if (plan.scenario.privacy.level == "sample" && divides_by_labels(plan))
+    throw input_error(
+      "partition.kind: one sample's label could move others to another node, "
+      "which the noise does not hide; use \"iid\", give each node its own "
+      "data, or simulate the run with --clock virtual");
+}
+
+void require_independence(const scenario& scenario,
+                          const std::vector<std::string>& changes) {
   if (has_server_noise(scenario) && changes_tables(changes, {"fault"}))
     throw input_error(coupling_error("fault", moves_faults));
+}
+
+void allow_missing_clients(run_plan& plan) {
+  auto& privacy = plan.training.privacy;
+  if (privacy == nullptr || !privacy->is_simulated())
+    return;
+  auto lenient = std::make_shared<privacy_config>(*privacy);
+  lenient->awaits_all_clients = false;
+  privacy = std::move(lenient);
 }
 
 } // namespace caps

@@ -8,7 +8,6 @@
 
 #include "models/data/published_data.hpp"
 #include "models/training/gaussian_mechanism.hpp"
-#include "runtime/engine/planning/client_independence.hpp"
 #include "runtime/engine/planning/data_loading.hpp"
 #include "runtime/engine/planning/key_checks.hpp"
 #include "runtime/engine/planning/node_data.hpp"
@@ -300,8 +299,7 @@ plan_privacy(const scenario& scenario, const data_plan& samples,
     return nullptr;
   privacy_config result{.mode = mode_of(options),
                         .clip_norm = options.clip_norm};
-  result.awaits_all_clients
-    = result.mode == privacy_mode::server && !find_client_coupling(scenario);
+  result.awaits_all_clients = result.mode == privacy_mode::server;
   if (options.level == "client") {
     auto sampled = scenario.protocol.factory()->servers().rounds->uploads_of(
       scenario.nodes);

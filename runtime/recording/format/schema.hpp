@@ -40,6 +40,7 @@ struct recording_table {
 /// - with Python code: pytorch (the version of its executors)
 /// - after a resume or fork under other rounding: boundary (see rounding.hpp)
 /// - condensed_ring: present if its events are those of a `condensed_ring`
+/// - awaits_all_clients: present if its `privacy_config` has that rule
 /// - optional: preprocessing, data_digest (see `data_metadata`)
 /// - progress_unit: "epoch" (the default), "step" or "round": what the `epoch`
 ///   columns of `metric` and `snapshot` count

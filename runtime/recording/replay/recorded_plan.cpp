@@ -6,6 +6,7 @@
 #include "runtime/recording/replay/recorded_plan.hpp"
 
 #include "messages/base/errors.hpp"
+#include "runtime/engine/planning/client_independence.hpp"
 #include "runtime/engine/planning/data_metadata.hpp"
 #include "runtime/engine/planning/node_data.hpp"
 #include "runtime/os/setup_phase.hpp"
@@ -137,6 +138,8 @@ run_plan plan_without_events_of(recording_file& file,
   auto plan = make_plan(std::move(loaded), setup);
   if (!file.meta(condensed_ring_key)) // its events are single chunks
     plan.training.communication.condensed_ring.reset();
+  if (!file.meta(awaits_all_clients_key))
+    allow_missing_clients(plan);
   check_data_digest(plan, file.meta(data_digest_key).value_or(""), path);
   // A stored run of a compiled model may name its tensors as PyTorch does.
   auto plain = [](std::string_view layout) {

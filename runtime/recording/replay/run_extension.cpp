@@ -5,7 +5,9 @@
 
 #include "runtime/recording/replay/run_extension.hpp"
 
+#include "actors/node/privacy_config.hpp"
 #include "messages/base/errors.hpp"
+#include "runtime/engine/planning/client_independence.hpp"
 #include "runtime/engine/planning/optimizer_plan.hpp"
 #include "runtime/engine/planning/scenario_change.hpp"
 #include "runtime/recording/format/query.hpp"
@@ -167,6 +169,8 @@ run_plan extended_plan(recording_file& file, const run_plan& plan,
   auto result = make_plan(std::move(loaded));
   result.training.communication.condensed_ring
     = plan.training.communication.condensed_ring;
+  if (plan.training.privacy && !plan.training.privacy->awaits_all_clients)
+    allow_missing_clients(result);
   if (auto reason = schedule_obstacle(file, plan, result); !reason.empty())
     throw input_error(fmt::format("--set {}: cannot extend {}, because {}; {}",
                                   key, path, reason, start_anew));

@@ -4,6 +4,7 @@
 
 #include "runtime/recording/store/recording_metadata.hpp"
 
+#include "actors/node/privacy_config.hpp"
 #include "models/nets/numerics_revision.hpp"
 #include "runtime/bridge/transport/forked_executor.hpp"
 #include "runtime/bridge/transport/gpu_reports.hpp"
@@ -93,6 +94,8 @@ recording_metadata recording_metadata_of(const run_plan& plan) {
     meta["interval"] = std::to_string(plan.training.times.interval.count());
   if (plan.training.communication.condensed_ring)
     meta[condensed_ring_key] = "true";
+  if (plan.training.privacy && plan.training.privacy->awaits_all_clients)
+    meta[awaits_all_clients_key] = "true";
   meta["layout"] = layout_text(plan.training.layout());
   meta[outline_key] = plan.facts.outline.json();
   if (!plan.metrics.directions.empty())
