@@ -43,7 +43,7 @@ def box(sandbox):
 
 
 def write_hosts(box, listen):
-    box.command("cluster", "init", "--identity=cluster")
+    box.command("cluster", "init", "cluster")
     (box.path / "hosts.toml").write_text(f'listen = "{listen}"\nhost = [{{ name = "b" }}]\n')
 
 
