@@ -47,6 +47,8 @@ std::optional<double> parse_csv_number(std::string_view field) {
 }
 
 std::optional<int64_t> parse_csv_integer(std::string_view field) {
+  if (field.ends_with(",0")) // with a decimal comma
+    return parse_number<int64_t>(field.substr(0, field.size() - 2));
   if (!field.contains('.') && !field.contains("e+"))
     return parse_number<int64_t>(field);
   // From 2^53 on, several integers round to the same double.
