@@ -97,7 +97,7 @@ class Case:
     seconds: Callable[[int], float]
     usual: int = 16
     unit: str = "nodes"
-    #: The size at which the time is almost all start-up; 0 if `--version` measures that.
+    #: The size whose time is subtracted as start-up; 0 for that of a run of one step.
     smallest: int = 0
 
 
@@ -105,6 +105,15 @@ NETWORK = "network={latency='5ms', uplink='100Mbit/s'}"
 LINKS = "link={latency='5ms', bandwidth='100Mbit/s'}"
 DILOCO = f"{ROOT}/scenarios/examples/protocols/diloco.py:DiLoCo"
 COMPRESSORS = "top_k", "random_k", "half", "quantize8", "quantize4", "sign", "powersgd", "caps"
+COMMANDS = {
+    "check": "check RUN/scenario.toml",
+    "replay": "replay --verify RUN",
+    "diff": "diff RUN RUN",
+    "fork": "fork RUN --at 100 --out fork --force",
+    "evaluate": "evaluate RUN",
+    "report": "report RUN --classify none",
+    "resume": "resume RUN --set training.steps=80",
+}
 CASES = {
     "dsgd": Case(protocol("dsgd", 50)),
     "ad_psgd": Case(protocol("ad_psgd", 50)),
@@ -123,13 +132,7 @@ CASES = {
     "butterfly": Case(protocol("allreduce_sgd", 5, "protocol.collective=butterfly"), 8),
     "demo": Case(protocol("demo", 5), 8),
     **{name: Case(partial(compressor, name), 100_000, "parameters") for name in COMPRESSORS},
-    "check": Case(partial(command, "check RUN/scenario.toml")),
-    "replay": Case(partial(command, "replay --verify RUN")),
-    "diff": Case(partial(command, "diff RUN RUN")),
-    "fork": Case(partial(command, "fork RUN --at 100 --out fork --force")),
-    "evaluate": Case(partial(command, "evaluate RUN")),
-    "report": Case(partial(command, "report RUN --classify none"), smallest=2),
-    "resume": Case(partial(command, "resume RUN --set training.steps=80")),
+    **{name: Case(partial(command, line), smallest=2) for name, line in COMMANDS.items()},
     "python-task": Case(partial(python, "dsgd"), smallest=2),
     "python-protocol": Case(partial(python, DILOCO), smallest=2),
 }
@@ -146,7 +149,7 @@ def main(executable: str = "--help", *names: str) -> None:
         os.chdir(folder)
         Path("s.toml").write_text(SCENARIO)
         Path("script.py").write_text(SCRIPT)
-        start = min(program("--version") for _ in range(3))
+        start = min(train("training.steps=1") for _ in range(3))
         print(
             "| case | usual size | CPU s | at ten times the size | factor |\n|---|---|---|---|---|"
         )
@@ -154,7 +157,7 @@ def main(executable: str = "--help", *names: str) -> None:
             case = CASES[name]
             fixed = case.seconds(case.smallest) if case.smallest else start
             usual, large = (case.seconds(size) - fixed for size in (case.usual, 10 * case.usual))
-            factor = f"{large / usual:.0f}" if usual >= 0.02 else ""  # less is noise
+            factor = f"{large / usual:.0f}" if usual >= 0.1 else ""  # less is mostly noise
             size = f"{case.usual:,} {case.unit}"
             print(f"| {name} | {size} | {usual:.2f} | {large:.2f} | {factor} |", flush=True)
 
