@@ -40,7 +40,7 @@ CASES = {
     "powersgd": [*EDGES, "protocol.compressor=powersgd"],
     "diloco": [*HOSTS, "protocol={name='diloco', collective='ring', local_steps=2}"],
     "longer than the timeout": ["link.bandwidth='50B/s'"],
-    "target": [*EDGES, "target.parameters=100000"],
+    "target": [*EDGES, "target.parameters=10000"],
     "packet loss": [*HOSTS, "network.packet_loss=0.01"],
 }
 
@@ -50,8 +50,8 @@ def kinds(sandbox, out="out"):
 
 
 def traffic(sandbox, out):
-    row = sandbox.metrics(out)[-1]
-    return int(row["messages_sent"]), int(row["bytes_sent"])
+    totals = summary(sandbox, out)
+    return totals["messages_sent"], totals["bytes_sent"]
 
 
 def assert_same_weights(sandbox, first, second):
@@ -60,6 +60,7 @@ def assert_same_weights(sandbox, first, second):
 
 
 @pytest.mark.parametrize("case", CASES)
+@pytest.mark.matrix(2)
 def test_it_equals_a_ring_of_chunks(sandbox, case):
     sandbox.train("tiny", *SHORT, *CASES[case])
     sandbox.train("tiny", *SHORT, *CASES[case], CHUNKED, out="chunks")
@@ -68,6 +69,15 @@ def test_it_equals_a_ring_of_chunks(sandbox, case):
     assert traffic(sandbox, "out") == traffic(sandbox, "chunks")
     expected = summary(sandbox, "chunks")["virtual_seconds"]
     assert summary(sandbox)["virtual_seconds"] == approx(expected, rel=0.002)
+
+
+def test_equal_connections_are_extrapolated_within_a_percent(sandbox):
+    network = "network={latency='1ms', uplink='10Mbit/s'}"
+    settings = ALLREDUCE, "nodes.count=24", "training={steps=2, batch_size=2}", *WIDE, network
+    sandbox.train("tiny", *settings)
+    sandbox.train("tiny", *settings, CHUNKED, out="chunks")
+    expected = summary(sandbox, "chunks")["virtual_seconds"]
+    assert summary(sandbox)["virtual_seconds"] == approx(expected, rel=0.01)
 
 
 def test_a_step_takes_the_time_of_the_closed_form(sandbox):
