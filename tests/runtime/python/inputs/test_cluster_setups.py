@@ -92,7 +92,7 @@ def test_an_etcd_with_users_is_refused(box, etcd_with_users):
 
 def test_a_live_recording_opens_only_on_its_own_host(box):
     out = box.path / "out"
-    lock, check = out / ".caps-lock", ("replay", "out/run.caps", "--command=info")
+    lock, check = out / ".caps-lock", ("replay", "out/run.caps", "--command=help")
     with running(box, "--scenario=s.toml", "--out=out") as run:
         wait_for(lambda: (out / "metrics.csv").exists() and len(box.metrics()) > 2, run)
         assert lock.read_text().split()[1] == socket.gethostname()
