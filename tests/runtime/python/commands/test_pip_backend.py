@@ -56,8 +56,12 @@ def build(home, name, torch, settings=None):
         shutil.copy(file, clone)
     shutil.copy(ROOT / "README.md", clone / "actors/source.cpp")
     (clone / "cmake/wheel.sh").write_text(STAGE)
-    call = f"import pip_backend; pip_backend.build_wheel('../dist', {settings})"
-    return run([sys.executable, "-Bc", call], home, clone / "cmake", torch, cwd=clone)
+    for hook in ("prepare_metadata_for_build_wheel('.', {})", "build_wheel('../dist', {})"):
+        call = f"import pip_backend; pip_backend.{hook.format(settings)}"
+        result = run([sys.executable, "-Bc", call], home, clone / "cmake", torch, cwd=clone)
+        if result.returncode != 0:
+            break
+    return result
 
 
 @pytest.fixture(scope="module")
