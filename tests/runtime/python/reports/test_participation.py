@@ -44,7 +44,7 @@ def results(box, out="out"):
 
 
 def test_each_request_has_one_outcome(box):
-    box.train("s", "report.html=true")
+    box.train("s")
     clients, summary = results(box)
     assert clients[COUNTS].values.tolist() == [
         [5, 5, 0, 0],
@@ -58,6 +58,10 @@ def test_each_request_has_one_outcome(box):
     assert clients["online_fraction"].tolist() == approx([1, 1, 1, 0.25], rel=1e-3)
     assert [summary["clients"][key] for key in (*COUNTS, "never_accepted")] == [17, 11, 5, 1, 1]
     assert summary["goodput"] == approx(11 * 5 / (5 * 32.5 + 12.5), rel=1e-3)
+
+
+def test_the_report_plots_participation(box):
+    box.train("s", "report.html=true")
     report = (box.path / "out/report.html").read_text()
     assert "Participation by speed" in report and "Participation by availability" in report
 
