@@ -1,6 +1,5 @@
 """Common setups of clusters: Debian's /etc/hosts, an etcd with users, and shared storage."""
 
-import fcntl
 import shutil
 import socket
 import subprocess
@@ -102,7 +101,5 @@ def test_a_live_recording_opens_only_on_its_own_host(box):
         with pytest.raises(caps.RunError, match="is being written on host node7"):
             _ = caps.load(out).events
     # The run was killed, so the file still names the other host.
-    with lock.open("a") as file:
-        fcntl.lockf(file, fcntl.LOCK_EX)
     box.command(*check)
     assert "kind" in caps.load(out).events
