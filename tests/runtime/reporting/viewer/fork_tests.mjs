@@ -119,7 +119,7 @@ await test("fork: holds the page still, starts at the start, and is found again"
   await waitForUrlState(page, "event", 0);
   await page.keyboard.press("f");
   await page.fill("textarea", "seed=7");
-  await page.click("[role=dialog] .play");
+  await Promise.all([waitForSeek(page), page.click("[role=dialog] .play")]);
   const out = (await page.textContent(".folder")).replace("saved in ", "");
   await page.waitForSelector(".live", { state: "detached", timeout: 60_000 });
   assert.ok(existsSync(`${folder}/${out}/run.caps`), out);

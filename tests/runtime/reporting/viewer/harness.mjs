@@ -68,7 +68,7 @@ export async function test(name, body) {
     console.log(`ok: ${name}`);
   } catch (error) {
     failures.push(`${name}: ${error.stack}`);
-    console.log(`failed: ${name}`);
+    console.log(`failed: ${name}: ${error.message}`);
   }
 }
 

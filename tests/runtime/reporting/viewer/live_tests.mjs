@@ -87,7 +87,7 @@ await longTest("live: follows the head of a cluster", async () => {
   const site = `${folder}/runs/site`;
   rmSync(site, { recursive: true, force: true });
   mkdirSync(site);
-  const caps = (...args) => execFileSync(program, args, { cwd: site });
+  const caps = (...args) => execFileSync(program, args, { cwd: site, stdio: "pipe" });
   caps("cluster", "init", "cluster", "--name", "head");
   writeFileSync(
     `${site}/token`,

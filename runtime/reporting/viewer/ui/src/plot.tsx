@@ -35,23 +35,18 @@ export function valuesOf({ lines, band }: Series): number[] {
     .filter((value): value is number => value !== null);
 }
 
-/** Fits the axes to the values and the left margin to their labels, or to
- * `minCharacters`. */
+/** Fits the axes to the values and the left margin to their labels. */
 export function plotFrame(
   { width, height }: { width: number; height: number },
   values: number[],
   log: boolean,
   end: number,
   hasLegend: boolean,
-  minCharacters = 5,
 ): PlotFrame {
   const [top, bottom] = [hasLegend ? 28 : 16, height - 22];
   const intervals = Math.min(8, (bottom - top) / tickSpacing);
   const scale = valueScale(values.length > 0 ? values : [0], log, intervals);
-  const longest = Math.max(
-    minCharacters,
-    ...scale.ticks.map((tick) => tick.label.length),
-  );
+  const longest = Math.max(5, ...scale.ticks.map((tick) => tick.label.length));
   const left = longest * characterWidth + 14;
   return { width, height, left, right: width - 24, top, bottom, end, scale };
 }

@@ -28,6 +28,8 @@ interface Props {
 }
 
 const columns = 500;
+/** Room for "1,000,000" left of both charts, in CSS pixels. */
+const axisWidth = 72;
 /** The summary of a round names at most this many awaited clients. */
 const maxNamed = 6;
 
@@ -124,9 +126,17 @@ function StackedChart({
       sums = sums.map((sum, i) => sum + (values[i] ?? 0));
       return { label: state, color: clientColor(state), values, tops: sums };
     });
-    // At least 5, so that no tick is a fraction of a client.
-    const range = [0, Math.max(5, ...sums)];
-    const frame = plotFrame(size, range, false, times.at(-1) ?? 1, true, 7);
+    // The axis ends at the largest count, such as the number of all clients.
+    const most = Math.max(1, ...sums);
+    const ticks = [0, most].map((value) => ({
+      value,
+      label: formatCount(value),
+    }));
+    const frame = {
+      ...plotFrame(size, [most], false, times.at(-1) ?? 1, true),
+      left: axisWidth,
+      scale: { ticks, position: (value: number) => value / most },
+    };
     const x = (i: number) => xOf(frame, times[i] ?? 0).toFixed(1);
     const lines = layers.map((x): Line => ({
       ...x,
