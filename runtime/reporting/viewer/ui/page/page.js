@@ -71,8 +71,8 @@ var z=class{constructor(t,n,r){this.endpoint=t;this.onResponse=n;this.onError=r}
 for(this.#e=!0;this.#n;){let t=this.#n;this.#n=void 0;try{let n=await C(this.endpoint,t);this.onResponse(n,t)}catch(n){this.onError(n)}}this.#e=!1}};function _e({role:e}){return e==="server"||e==="site"}function ie(e){return e.nodes[0]?.role==="client"}function pe(e,t){return e.nodes.flatMap((n,r)=>n.role===
 t?r:[])}function vt(e){let t=new Map;for(let[r,o]of e.edges)e.nodes[o]?.role==="site"&&t.set(r,o);let n=new Map;return e.nodes.forEach((r,o)=>{if(_e(r))return;let i=t.
 get(o)??-1;n.has(i)||n.set(i,[]),n.get(i)?.push(o)}),n}function yt({run:e,population:t,cohort:n,node:r}){let o=pe(e,"server");if(t){let s=[...n?.turns??[]].sort(
-(l,c)=>l.sent-c.sent||(c.end??e.end)-(l.end??e.end)).map(l=>l.node),a=r===null||s.includes(r)?[]:[r];return[...new Set([...o,...a,...s])]}let i=e.nodes.length>8?
-e.stragglers:[];return[...new Set([...o.slice(0,1),...i.slice(0,3).map(([s])=>s),...o,...pe(e,"site"),...e.nodes.keys()])]}function xt({run:e,event:t},n){return e.
+(l,c)=>c.round-l.round||(c.end??e.end)-(l.end??e.end)).map(l=>l.node),a=r===null||s.includes(r)?[]:[r];return[...new Set([...o,...a,...s])]}let i=e.nodes.length>
+8?e.stragglers:[];return[...new Set([...o.slice(0,1),...i.slice(0,3).map(([s])=>s),...o,...pe(e,"site"),...e.nodes.keys()])]}function xt({run:e,event:t},n){return e.
 periods.filter(({first:o})=>o<=t).at(-1)?.stragglers.find(([o])=>o===n)?.[1]}var Zn=12,ui=1.5,ci=60;function er(e){return Math.max(e.pace*Zn,e.opening)}function Ue(e){return er(e)/Zn/ui}function Ge(e){let t=er(e),r=e.state===2&&e.end<2*t?
 e.end*1.02:t;return{window:[Math.floor(-e.pace/4),Math.max(Math.ceil(r),1e3)],speed:Math.max(Ue(e),e.end/ci)}}function Ke(e){let{metrics:t,ended:n}=e,r=n?.status===
 "diverged",o=ie(e)&&!r,i=(...a)=>a.find(l=>t.includes(l))??[],s=[i(...o?["train_loss"]:[],"loss","train_loss","train_backward_loss","steps"),r?i("norm","test_lo\

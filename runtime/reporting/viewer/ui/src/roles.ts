@@ -46,9 +46,10 @@ export function nodesBySite(run: Run): Map<number, number[]> {
 export function laneOrder({ run, population, cohort, node }: State): number[] {
   const servers = nodesWithRole(run, "server");
   if (population) {
+    // Late clients of earlier rounds come last.
     const clients = [...(cohort?.turns ?? [])]
       .sort(
-        (a, b) => a.sent - b.sent || (b.end ?? run.end) - (a.end ?? run.end),
+        (a, b) => b.round - a.round || (b.end ?? run.end) - (a.end ?? run.end),
       )
       .map((turn) => turn.node);
     const other = node === null || clients.includes(node) ? [] : [node];
