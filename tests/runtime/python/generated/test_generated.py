@@ -186,6 +186,7 @@ def test_a_composed_protocol_conforms_on_its_own_task(sandbox):
     flags = f"--scenario={FILE}", "--timeout=200", "--out=out", "--json"
     checks = json.loads(sandbox.command("test-protocol", "composed.py:Ring", *flags))["checks"]
     assert [x["name"] for x in checks if x["result"] != "passed"] == [
+        "crash of any one node",  # a ring aborts without elastic membership
         "convergence",
         "message sizes",
     ]
