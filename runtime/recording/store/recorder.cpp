@@ -45,6 +45,18 @@ size_t size_of(const parameter_snapshot& snapshot) {
   return snapshot.weights.size_bytes() + snapshot.buffers.size_bytes();
 }
 
+bool is_on_device(const parameter_snapshot& snapshot) {
+  const auto& storage = snapshot.weights.storage();
+  return snapshot.weights.size_bytes() > 0 && storage->host_data() == nullptr;
+}
+
+/// Returns what a snapshot counts in the queue. One on a GPU takes no host
+/// memory there, and waiting for its predecessors would leave the GPU idle.
+size_t queued_size_of(const parameter_snapshot& snapshot) {
+  constexpr size_t device_discount = 16;
+  return size_of(snapshot) / (is_on_device(snapshot) ? device_discount : 1);
+}
+
 /// Serializes a message for the `payload` table. Returns no bytes for a
 /// process-local message type.
 std::vector<char> bytes_of(const caf::message& message) {
@@ -252,7 +264,7 @@ void recorder::end(const event_end& event) {
     wal_->add(result.row);
   size_t bytes = sizeof(full_event);
   if (event.snapshot) {
-    bytes += size_of(*event.snapshot);
+    bytes += queued_size_of(*event.snapshot);
     result.snapshot = std::make_unique<parameter_snapshot>(*event.snapshot);
   }
   // Always store membership messages; a replay cannot regenerate them.
@@ -266,6 +278,8 @@ void recorder::end(const event_end& event) {
   if (event.snapshot)
     cadence_.count_parameter_snapshot(event.snapshot->reason,
                                       size_of(*event.snapshot));
+  if (event.snapshot && is_on_device(*event.snapshot))
+    cadence_.expect_device();
   cadence_.count_message(event.origin.bytes);
   if (reserve_queue_space(lock, bytes))
     queue_.emplace_back(std::in_place_type<full_event>, std::move(result));

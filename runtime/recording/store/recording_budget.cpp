@@ -96,7 +96,8 @@ bool run_snapshot_policy::is_due() const noexcept {
   return snapshot_nodes_ > 0 && new_node_snapshots_ >= snapshot_nodes_
          && (is_required_
              || bytes <= base_allowance_bytes
-                           + message_bytes_ / message_bytes_per_state_byte);
+                           + message_bytes_ / message_bytes_per_state_byte
+                               / device_factor_);
 }
 
 } // namespace caps

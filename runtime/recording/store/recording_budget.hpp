@@ -100,6 +100,10 @@ public:
 
   void count_message(size_t bytes) { message_bytes_ += bytes; }
 
+  /// Makes run snapshots rarer. A GPU needs far less time per message than a
+  /// CPU, but as much per snapshot.
+  void expect_device() noexcept { device_factor_ = 32; }
+
   void count_parameter_snapshot(snapshot_reason reason, size_t bytes);
 
   /// @param bytes 0 for an abandoned snapshot
@@ -113,6 +117,7 @@ private:
   bool is_required_;
   /// Number of node snapshots since the last run snapshot.
   int64_t new_node_snapshots_ = 0;
+  size_t device_factor_ = 1;
   size_t message_bytes_ = 0;
   size_t state_bytes_ = 0;
   /// Estimated size of the next run snapshot: the size of the previous one or,
