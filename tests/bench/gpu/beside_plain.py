@@ -87,6 +87,9 @@ def plain_rounds(row):
     make_model, make_data, batch_size, uses_bfloat16 = WORKLOADS[row.workload]
     model, data = make_model().cuda(), [tensor.cuda() for tensor in make_data(64 * batch_size)]
     peers = [copy.deepcopy(model) for _ in range(1 if row.cohort else row.nodes)]
+    for layer in (layer for peer in peers for layer in peer.modules()):
+        if isinstance(layer, torch.nn.RNNBase):
+            layer.flatten_parameters()  # a copy has scattered them
     optimizers, central = [make_optimizer(row, peer) for peer in peers], make_optimizer(row, model)
     states, shared = list(map(state_of, peers)), state_of(model)
     outer = torch.optim.SGD(model.parameters(), 0.7, 0.9, nesterov=True)

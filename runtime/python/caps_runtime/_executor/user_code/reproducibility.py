@@ -34,7 +34,9 @@ def seed_generators(seed: int, device: torch.device | None = None) -> None:
     np.random.seed(seed % 2**32)
     if device is not None and device.type in ("cpu", "cuda"):
         torch.default_generator.manual_seed(seed)  # much faster than torch.manual_seed
-        for generator in torch.cuda.default_generators if device.type == "cuda" else ():
+        # A process that was forked to prefetch batches cannot use the GPU.
+        has_gpu = device.type == "cuda" and not torch.cuda._is_in_bad_fork()
+        for generator in torch.cuda.default_generators if has_gpu else ():
             generator.manual_seed(seed)
     else:
         torch.manual_seed(seed)
