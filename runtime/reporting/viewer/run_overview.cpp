@@ -34,7 +34,7 @@ struct edge_sum {
 
 /// Returns the names of the protocol, topology, model and dataset.
 json scenario_overview(recording_file& file) {
-  json result;
+  auto result = json::object();
   toml::table scenario;
   try {
     scenario = parse_toml(file.meta("scenario").value_or(""), "scenario");
