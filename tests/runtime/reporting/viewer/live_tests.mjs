@@ -26,7 +26,10 @@ function start(args) {
   const child = spawn(program, args, { stdio: "ignore" });
   const exit = once(child, "exit");
   process.once("exit", () => child.kill("SIGKILL")); // if a test failed
-  return (signal) => (child.kill(signal), exit);
+  return (signal) => {
+    child.kill(signal);
+    return exit;
+  };
 }
 
 function startRun(name, ...options) {

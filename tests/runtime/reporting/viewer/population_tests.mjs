@@ -186,14 +186,11 @@ await test("population: shows the round, as the debugger does", async () => {
   );
   const position = `goto ${dropout.decided}ns`;
   const { nodes, clients: expected } = replay(file, position, "nodes");
-  nodes
-    .slice(0, clients)
-    .forEach(({ activity }, i) =>
-      assert.equal(
-        activity === "offline",
-        !isOnline(i, dropout.decided),
-        `client ${i}`,
-      ),
+  for (const [i, { activity }] of nodes.slice(0, clients).entries())
+    assert.equal(
+      activity === "offline",
+      !isOnline(i, dropout.decided),
+      `client ${i}`,
     );
 
   const page = await open(`#event=0&node=${dropout.node}`, {

@@ -645,15 +645,14 @@ null),a=Lt(s),l=Se(()=>{if(!n||a.width===0)return null;let{times:c,counts:d}=n,m
 position:x=>x/p}},b=x=>nt(g,c[x]??0).toFixed(1),v=h.map(x=>({...x,times:c,emphasis:"normal"})),y=x=>`M${g.left} ${g.bottom}${x.map((w,k)=>`L${b(k)} ${_n(g,w).toFixed(
 1)}`).join("")}V${g.bottom}Z`,_=x=>n[x].map((w,k)=>w>0?`M${b(k)} ${g.top-(x==="late"?5:10)}v4`:"");return u(F,{children:[u(qt,{frame:g,title:r,children:[h.reverse().
 map(({label:x,color:w,tops:k})=>u("path",{class:x,d:y(k),fill:w})),i&&Bo.map(x=>u("path",{class:x,d:_(x).join(""),stroke:on(we[x])}))]}),u(Ut,{store:e,cursor:t,
-frame:g,lines:v})]})},[n,a,Ne("offline")]);return u("div",{class:"plot","aria-label":r,ref:s,children:[u("h3",{children:r}),l]})}function ha({store:e,cursor:t,cohort:n}){
-let{run:r}=e.state,{time:o,round:i,size:s,awaited:a,turns:l,notes:c}=n,d=(f,g,b=o)=>u("button",{type:"button",class:"link",onClick:()=>{e.set({node:f,playing:!1}),
-b!==o&&(t.scrub(b),t.show(b))},children:g}),m=l.filter(f=>Yr(f,o)).slice(0,ma),h=r.nodes.at(-1)?.role==="site",p=Bo.filter(f=>f!=="crashed"||n[f]>0);return u("s\
-ection",{class:"round",children:[u("p",{class:"awaited",children:[u("b",{children:["Round ",i,"."]})," ",h?"The sites wait":"The server waits"," ","for ",a>0?Me(
-a):"none"," of ",Me(s)," ",s===1?"client":"clients"," in the round",m.map(({node:f},g)=>[g===0?": ":", ",d(f,r.nodes[f]?.id??f)]),a>m.length?", \u2026":"."]}),u(
-"p",{class:"totals",children:[u("b",{children:"So far"}),p.map(f=>u("span",{children:[u("i",{style:{background:on(we[f])}})," ",Me(n[f])," ",rt[we[f]]]}))]}),u(
-"ol",{class:"failures","aria-label":"Late clients and dropouts, latest first",children:n.failures.map(({node:f,outcome:g,round:b,decided:v})=>u("li",{children:[
-d(f,D(r,f),(v??o)-1),u("span",{children:rt[g]}),u("span",{class:"muted",children:["round ",b,", ",M(v??o)]})]}))}),c.map(f=>u("p",{class:"muted",children:[Ie(f),
-"."]}))]})}var U=124,ue=28,$e=18,ga=400,ba=26;function qo(e,t,n){let r=$(),{run:o,window:i}=n,[s,a]=i;e.font=`11px ${r.font}`,e.textBaseline="middle",e.textAlign="center";
+frame:g,lines:v})]})},[n,a,Ne("offline")]);return u("div",{class:"plot",ref:s,children:[u("h3",{children:r}),l]})}function ha({store:e,cursor:t,cohort:n}){let{run:r}=e.
+state,{time:o,round:i,size:s,awaited:a,turns:l,notes:c}=n,d=(f,g,b=o)=>u("button",{type:"button",class:"link",onClick:()=>{e.set({node:f,playing:!1}),b!==o&&(t.
+scrub(b),t.show(b))},children:g}),m=l.filter(f=>Yr(f,o)).slice(0,ma),h=r.nodes.at(-1)?.role==="site",p=Bo.filter(f=>f!=="crashed"||n[f]>0);return u("section",{class:"\
+round",children:[u("p",{class:"awaited",children:[u("b",{children:["Round ",i,"."]})," ",h?"The sites wait":"The server waits"," ","for ",a>0?Me(a):"none"," of ",
+Me(s)," ",s===1?"client":"clients"," in the round",m.map(({node:f},g)=>[g===0?": ":", ",d(f,r.nodes[f]?.id??f)]),a>m.length?", \u2026":"."]}),u("p",{class:"tota\
+ls",children:[u("b",{children:"So far"}),p.map(f=>u("span",{children:[u("i",{style:{background:on(we[f])}})," ",Me(n[f])," ",rt[we[f]]]}))]}),u("ol",{class:"fai\
+lures","aria-label":"Late clients and dropouts, latest first",children:n.failures.map(({node:f,outcome:g,round:b,decided:v})=>u("li",{children:[d(f,D(r,f),(v??o)-
+1),u("span",{children:rt[g]}),u("span",{class:"muted",children:["round ",b,", ",M(v??o)]})]}))}),c.map(f=>u("p",{class:"muted",children:[Ie(f),"."]}))]})}var U=124,ue=28,$e=18,ga=400,ba=26;function qo(e,t,n){let r=$(),{run:o,window:i}=n,[s,a]=i;e.font=`11px ${r.font}`,e.textBaseline="middle",e.textAlign="center";
 let l=Ht(s,a,t.width-U);for(let{value:c,label:d}of l){if(c>o.end)continue;let m=t.x(c);e.strokeStyle=r.line,e.lineWidth=1,e.beginPath(),e.moveTo(m,$e+2),e.lineTo(
 m,t.height),e.stroke();let h=d.length*le/2;m-h<U||m+h>t.width||(e.fillStyle=r.muted,e.fillText(d,m,$e/2+1))}}function Uo(e,t,n){let r=$(),{node:o,run:i}=n;e.textAlign=
 "right",e.textBaseline="middle";for(let s of t.visible){e.font=`${s===o?600:400} 12px ${r.font}`,e.fillStyle=s===o?r.accent:r.muted;let a=D(i,s)+(xt(n,s)?" (slo\

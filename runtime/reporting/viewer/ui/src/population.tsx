@@ -169,7 +169,7 @@ function StackedChart({
     );
   }, [history, size, clientColor("offline")]);
   return (
-    <div class="plot" aria-label={title} ref={container}>
+    <div class="plot" ref={container}>
       <h3>{title}</h3>
       {chart}
     </div>
