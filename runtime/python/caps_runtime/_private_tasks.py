@@ -77,6 +77,7 @@ def sets_privacy(settings: Any, key: str = "", folder: Path = Path(), depth: int
     if depth < 20 and key.endswith((".include", ".base")):
         with suppress(OSError, ValueError):
             file = folder / os.path.expanduser(settings)
-            text = file.read_text() if file.is_file() else ""  # a pipe can be read only once
+            # A pipe can be read only once.
+            text = file.read_text("utf-8-sig") if file.is_file() else ""
             return sets_privacy(tomllib.loads(text), "", file.parent, depth + 1)
     return False
