@@ -92,14 +92,19 @@ def test_they_have_a_report(sandbox, runs):
     assert "report.html: 4 runs" in output
 
 
-def test_the_viewer_opens_them(sandbox, runs):
-    with sandbox.start("viewer", runs / "peers", runs / "fork") as viewer, ExitStack() as cleanup:
+def ask_viewer(sandbox, folders, line):
+    """Returns the viewer's answer to a debugger command for the last of the runs."""
+    with sandbox.start("viewer", *folders) as viewer, ExitStack() as cleanup:
         cleanup.callback(viewer.kill)
         origin, token = viewer.stdout.readline().strip().split("/?token=")
-        body = json.dumps({"recording": 1, "line": "goto 300"}).encode()
+        body = json.dumps({"recording": len(folders) - 1, "line": line}).encode()
         request = Request(f"{origin}/api/1/command", body, {"Authorization": f"Bearer {token}"})
         with build_opener(ProxyHandler({})).open(request, timeout=120) as response:
-            assert "300" in json.load(response)["text"]
+            return json.load(response)["text"]
+
+
+def test_the_viewer_opens_them(sandbox, runs):
+    assert "300" in ask_viewer(sandbox, [runs / "peers", runs / "fork"], "goto 300")
 
 
 def test_a_fork_keeps_its_changes_in_a_longer_run(sandbox, runs):

@@ -3,13 +3,20 @@
 So it must not change whether, when or with what weight another client counts.
 """
 
+import ctypes
 import itertools
 import random
+import re
+import sqlite3
+import struct
+from contextlib import closing
 
 import numpy as np
 import pytest
 import torch
 
+import caps_runtime as caps
+from recordings.test_released_runs import ask_viewer
 from security.test_privacy import NO_NOISE, NODES, ROWS, SERVER, flat, lab  # noqa: F401
 
 CLIP_NORM = 0.01
@@ -104,3 +111,85 @@ def test_no_round_goes_without_a_client_that_has_timed_out(lab):  # noqa: F811
     far = f"edge=[{{from=0, to={NODES}, latency='10s'}}]", "communication.timeout=100ms"
     assert "has lost client 0" in lab.train(*BASE, *far, code=5)
     assert lab.summary()["privacy"]["mechanisms"][0]["steps"] == 0
+
+
+def row_digest(before, columns):
+    """Returns the checksum of runtime/recording/format/row_digest.hpp, as SQLite stores it."""
+    data = struct.pack("=q", before)
+    for column in columns:
+        if isinstance(column, int):
+            data += struct.pack("=cq", b"i", column)
+        else:
+            data += struct.pack("=cq", b"b", len(column.encode())) + column.encode()
+    xxh3 = ctypes.CDLL("libxxhash.so.0").XXH3_64bits
+    xxh3.restype = ctypes.c_int64
+    return xxh3(data, ctypes.c_size_t(len(data)))
+
+
+def seal_metadata(file):
+    """Updates the checksums of a recording after a change of its table `meta`."""
+    rows = [*file.execute("SELECT * FROM meta ORDER BY key"), *file.execute("SELECT * FROM node")]
+    file.execute("UPDATE seal SET facts = ?", [row_digest(0, itertools.chain(*rows))])
+    chain = 0
+    for number, *columns, _ in file.execute("SELECT * FROM seal ORDER BY id").fetchall():
+        chain = row_digest(chain, columns)
+        file.execute("UPDATE seal SET chain_of_seals = ? WHERE id = ?", [chain, number])
+
+
+def store_without_the_rule(lab, settings, **changes):  # noqa: F811
+    """Makes out/ a run as the release without these refusals has recorded it.
+
+    That is a recording of other numerics, without `awaits_all_clients`. `resume` computes its
+    events anew, with the `changes` to the keys of its scenario.
+    """
+    lab.train(*BASE, *settings)
+    with closing(sqlite3.connect(lab.path / "out/run.caps")) as file, file:
+        (scenario,) = file.execute("SELECT value FROM meta WHERE key = 'scenario'").fetchone()
+        for key, value in changes.items():
+            scenario, count = re.subn(rf"(?m)^{key} = .*", f"{key} = '{value}'", scenario, count=1)
+            assert count
+        file.execute("UPDATE meta SET value = ? WHERE key = 'scenario'", [scenario])
+        file.execute("UPDATE meta SET value = '13' WHERE key = 'numerics'")
+        file.execute("DELETE FROM meta WHERE key = 'awaits_all_clients'")
+        seal_metadata(file)
+    (lab.path / "out/summary.json").unlink()
+    lab.sandbox.command("resume", "out", "--from-start", "--trust", "--threads=1")
+
+
+@pytest.mark.parametrize(
+    ("settings", "changes"),
+    [
+        ([], {"deadline": "300ms"}),
+        (["communication.max_missed=1"], {"timeout": "300ms"}),
+    ],
+    ids=["deadline", "timeout"],
+)
+def test_a_stored_run_that_went_without_a_client_still_opens(lab, settings, changes):  # noqa: F811
+    far = f"edge=[{{from=0, to={NODES}, latency='2s'}}]"
+    store_without_the_rule(lab, [*settings, far], **changes)
+    run = caps.load(lab.path / "out")
+    assert run.metrics["virtual_time"].max() < 8  # with the far client, each round takes 4 s
+    assert len(run.events) == run.summary["recording"]["events"]
+    lab.sandbox.command("replay", "out/run.caps", "--verify")
+    lab.sandbox.command("report", "out")
+    assert "event" in ask_viewer(lab.sandbox, [run.folder], f"goto {len(run.events) - 5}")
+    lab.sandbox.command("fork", "out", "--at=round 2", "--out=fork")
+    assert torch.equal(*(flat(lab.path / out / f"{NODES}.safetensors") for out in ("out", "fork")))
+    lab.sandbox.command("resume", "out", "--set=training.rounds=6")
+    assert lab.summary()["privacy"]["mechanisms"][0]["steps"] == 6
+    # A new run of its scenario follows the rule.
+    code, output = lab.sandbox.execute("--scenario=out/scenario.toml", "--out=again")
+    assert code != 0
+    assert 'set privacy.noise_at = "clients"' in output
+
+
+@pytest.mark.parametrize(
+    ("clock", "kind", "code"),
+    [("real", "shards", 2), ("virtual", "shards", 0), ("real", "contiguous", 0)],
+)
+@pytest.mark.matrix(2)
+def test_the_labels_of_real_samples_must_not_choose_their_nodes(lab, clock, kind, code):  # noqa: F811
+    (lab.path / "s.toml").write_text("task.python = 'private.py:classifier'\nnodes.count = 2")
+    settings = ["privacy.level=sample", NO_NOISE, "training.steps=1", f"clock.kind={clock}"]
+    output = lab.sandbox.train("s", *settings, f"partition.kind={kind}", code=code)
+    assert ("partition.kind: one sample's label" in output) == (code == 2)

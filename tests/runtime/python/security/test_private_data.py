@@ -92,13 +92,14 @@ class Silos:
             (host.path / "token").chmod(0o600)
 
     @contextlib.contextmanager
-    def joined(self, *policy):
+    def joined(self, *policy, closed=()):
+        """The hosts that are not `closed` let a run read their own files."""
         with contextlib.ExitStack() as stack:
             agents = {}
             for name, host in self.hosts.items():
                 token = [] if (host.path / "identity").exists() else ["--token-file=token"]
                 join = ["join", self.address, "--identity=identity", "--threads=1", *token]
-                join += [] if "--trust" in policy else ["--allow-read=."]
+                join += [] if "--trust" in policy or name in closed else ["--allow-read=."]
                 host.environment["HOME"] = str(host.path)
                 agents[name] = stack.enter_context(host.start(*join, *policy))
                 stack.callback(agents[name].terminate)
@@ -176,6 +177,19 @@ def test_hosts_match_the_simulation_and_fedavg_in_pytorch(everything, silos):
     verify = ["replay", silos.head.path / "out" / "run.caps", "--verify"]
     assert "data of node 0 is not on this host" in silos.head.command(*verify, code=3)
     everything.command(*verify)
+
+
+def test_a_host_without_allow_read_serves_only_standard_data(silos):
+    flags = ["--hosts=hosts.toml", "--clock=real"]
+    (silos.head.path / "made.toml").write_text(
+        FEDAVG + "data = { name = 'synthetic', train = 64, test = 16 }\nmodel.name = 'logistic'"
+    )
+    with silos.joined(closed=["c"]):
+        output = silos.head.train("files", flags=flags, code=5)
+        assert "host c exited" in output
+        assert "--allow-read" in output
+        assert not list(silos.head.path.glob("out/*.safetensors"))
+        silos.head.train("made", out="made", flags=flags)
 
 
 @pytest.mark.parametrize(("rate", "code"), [("100", 0), ("1e39", 4)])

@@ -171,6 +171,13 @@ def test_a_private_run_stores_no_sample_and_asks_for_its_task_again(home):
     assert_no_samples_in(home / "out")
 
 
+def test_no_sample_is_stored_during_the_run_either(home):
+    (home / "notepad.toml").write_text("include = 'private.toml'\r\n", encoding="utf-8-sig")
+    checks = [lambda row: assert_no_samples_in(home / "out")]
+    settings = {"nodes.count": 2, "training.steps": 2}
+    caps.run("notepad.toml", make_task(), settings, callbacks=checks, out="out", threads=1)
+
+
 def test_a_private_study_stores_no_sample_and_reuses_its_runs(home):
     base = {"nodes.count": 2, "training.steps": 2}
     study = {"base": base, "seeds": [1], "methods": {"private": {"privacy": PRIVATE}}}
