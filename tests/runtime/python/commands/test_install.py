@@ -64,7 +64,14 @@ def test_search_order_of_the_executable(tmp_path, capfd):
     assert run() == f"build {sys.executable}"
     fake_program(tmp_path / "path")
     assert run() == f"path {sys.executable}"
-    fake_program(tmp_path / "site/caps_runtime/bin")
+    package = tmp_path / "site/caps_runtime"
+    fake_program(package / "bin")
+    for folder in "share/caps", "lib/cmake/caps":
+        (package / folder).mkdir(parents=True)
+    shutil.copy(ROOT / "cmake/find_torch.py", package / "lib/cmake/caps")
+    (package / "share/caps/torch_release").write_text(
+        python(ROOT / "cmake/find_torch.py").split(";")[0]
+    )
     assert run() == f"bin {sys.executable}"
     assert run(CAPS_RUNTIME=fake_program(tmp_path / "env"), CAPS_PYTHON="mine") == "env mine"
 
