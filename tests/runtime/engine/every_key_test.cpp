@@ -82,6 +82,7 @@ const std::map<std::string, words> other_values{
   {"protocol.unchange_rate", {"0", "90"}},
   // One-step rounds are equivalent to every_step.
   {"communication.kind", {"\"rotation\"", "\"random_matching\""}},
+  {"evaluation.batch_size", {"1", "5"}},
   {"evaluation.every", {"2", "'3 steps'", "'20ms'"}},
   {"checkpoint.every", {"1", "'3 steps'", "'20ms'"}},
   {"recording.snapshot_every", {"0", "'3 steps'", "'20ms'"}},

@@ -119,7 +119,8 @@ def _read_secondary(entry: Entry | None) -> tuple[list[Entry], dict[str, str]]:
         return [], {}
     if not isinstance(entry.value, dict):
         return entry.items("an array of columns, or a table of them by heading"), {}
-    items, titles = [], {}
+    items: list[Entry] = []
+    titles: dict[str, str] = {}
     for title in entry.value:
         items.append(item := entry.child(title))
         if not title.strip():

@@ -114,6 +114,9 @@ def trials_csv(study: Study, searches: Iterable[Search]) -> str:
             )
     text = io.StringIO()
     columns = dict.fromkeys(["method", "setting", *keys, *rows[0]])
-    lines = [list(columns), *([row.get(column) for column in columns] for row in rows)]
+    lines: list[list[object]] = [
+        list(columns),
+        *([row.get(column) for column in columns] for row in rows),
+    ]
     csv.writer(text, lineterminator="\n").writerows(map(with_formula_guard, line) for line in lines)
     return text.getvalue()

@@ -14,7 +14,7 @@ _CONSTANTS = (bool, int, float, str, type(None))
 
 def form_of(batch: Any, tensors: list[torch.Tensor]) -> Hashable:
     """Returns all of a batch but the values of its tensors, which it appends to `tensors`."""
-    kind = type(batch)
+    kind: Any = type(batch)
     if kind is torch.Tensor and batch.is_cuda and not batch.requires_grad:
         tensors.append(batch)
         # The strides and the alignment decide which kernels run.

@@ -172,4 +172,4 @@ def _copy_in(storages: dict[int, torch.UntypedStorage], tensor: torch.Tensor) ->
     if storage._cdata not in storages:
         storages[storage._cdata] = storage.clone()
     view = tensor.storage_offset(), tensor.shape, tensor.stride()
-    return tensor.data.new_empty(0).set_(storages[storage._cdata], *view)  # type: ignore[call-overload]
+    return tensor.data.new_empty(0).set_(storages[storage._cdata], *view)

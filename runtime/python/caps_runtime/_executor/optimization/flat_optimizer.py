@@ -29,7 +29,7 @@ class _Start(NamedTuple):
     """Where an entry of the state begins in the node's vectors."""
 
     kind: str
-    index: int
+    offset: int
 
 
 @dataclass
