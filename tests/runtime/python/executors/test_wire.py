@@ -55,7 +55,7 @@ def python_type(cpp_type, records):
 
 def cpp_structs(stem):
     """Yields the name, the fields as (name, type), and the type aliases of each struct."""
-    text = re.sub(r"//.*", "", next(BRIDGE.glob(f"*/{stem}.hpp")).read_text())
+    text = re.sub(r"//.*|static constexpr .*", "", next(BRIDGE.glob(f"*/{stem}.hpp")).read_text())
     structs = re.findall(r"^struct (\w+) \{(|.*?\n)\};", text, re.M | re.S)
     assert len(structs) == len(re.findall(r"\bstruct\b", text))
     for name, body in structs:
