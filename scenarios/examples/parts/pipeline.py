@@ -207,8 +207,9 @@ class GPipe(caps.Protocol):
 
     def end_step(self, node, shared):
         if names := [name.removeprefix(SHARED) for name in shared]:
-            weights = node.unflatten(node.weights)
-            node.post([node.id + 1], {name: weights[name] for name in names}, kind="tied")
+            weights = node.unflatten(node.weights)  # without those that model.tensors freezes
+            values = {name: weights[name] for name in names if name in weights}
+            node.post([node.id + 1], values, kind="tied")
         node.finish_step()
         self.start(node)
 

@@ -79,6 +79,13 @@ def test_gpipe(sandbox, name):
     check(sandbox, accumulate(patterns["task"](name)))
 
 
+def test_gpipe_with_a_tied_weight_that_the_scenario_freezes(sandbox):
+    train(sandbox, "GPipe", "tied", "model.tensors={'0.weight'='frozen'}")
+    task = patterns["task"]("tied")
+    task.model[0].weight.requires_grad_(False)
+    check(sandbox, accumulate(task))
+
+
 @pytest.mark.parametrize("name", cases("float32_island", among=["float32_island", "tied"]))
 def test_gpipe_under_autocast(sandbox, name):
     train(sandbox, "GPipe", name, "task.autocast=bfloat16")
