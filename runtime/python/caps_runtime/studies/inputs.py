@@ -194,10 +194,12 @@ def _python() -> list[str]:
 
 
 def _essence_of_schema_9(scenario: str) -> dict[str, Any]:
-    """Parse a scenario without its name, which had another form, and the mark of its upgrade."""
+    """Parse a scenario without what a study of schema 9 resolved differently for the same cell."""
     tables = tomllib.loads(_pickled.without_layout(scenario))
     tables.pop("name", None)
     tables.get("task", {}).get("options", {}).pop(FIXED_ATTRIBUTES, None)
+    if (communication := tables.get("communication", {})).get("timeout") == "auto":
+        communication["timeout"] = "10s"  # its default
     return tables
 
 
