@@ -167,13 +167,13 @@ complete_exchanges(exchange_plan communication, const scenario& scenario,
     communication.elastic_nodes_min = rules->min_nodes;
   // A paused node may have no replacement, so the others wait for its return.
   if (rules != nullptr && (rules->is_aligned || !rules->parts.empty())) {
-    int64_t timeouts = 0;
+    // Pauses may follow each other, and a paused node hears nothing either.
+    std::chrono::nanoseconds silence{0};
     for (const auto& planned : rules->faults)
       if (planned.kind == fault_kind::pause)
-        timeouts = std::max<int64_t>(
-          timeouts,
-          *planned.lasts
-            / std::max(communication.timeout, std::chrono::nanoseconds{1}));
+        silence = std::min(silence + *planned.lasts, duration_max);
+    int64_t timeouts
+      = silence / std::max(communication.timeout, std::chrono::nanoseconds{1});
     if (communication.missed_max > 0)
       communication.missed_max
         = std::max(communication.missed_max, timeouts + 1);

@@ -372,6 +372,16 @@ def test_the_others_wait_for_a_paused_node(parts, scenario, duration):
     assert parts.summary()["virtual_seconds"] > parts.summary("plain")["virtual_seconds"]
 
 
+def test_the_others_wait_through_overlapping_pauses(parts):
+    pauses = [
+        "{kind='pause', node=0, at='15ms', duration='90s'}",
+        "{kind='pause', node=2, at='50s', duration='100s'}",
+    ]
+    parts.train("vertical", *SHORT, out="plain")
+    parts.train("vertical", *SHORT, f"fault=[{', '.join(pauses)}]")
+    assert_close(parts.joined(), parts.joined("plain"), atol=0, rtol=0)
+
+
 def test_an_aligned_node_cannot_restart(parts):
     fault = "fault=[{kind='restart', node=1, at='20ms', duration='1s'}]"
     assert "would draw other rows" in parts.train("vertical", fault, code=2)
