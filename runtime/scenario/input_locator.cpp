@@ -84,13 +84,19 @@ std::string input_locator::locate(const std::string& stored) const {
   auto location = location_of_run(run_);
   // Paths such as ".." lead to some directory from anywhere, so a directory
   // that still exists stays.
-  if (std::error_code unknown;
-      location == origin_ || fs::is_directory(path, unknown))
+  std::error_code unknown;
+  if (location == origin_ || fs::is_directory(path, unknown))
     return stored;
-  auto moved = (location / path.lexically_relative(origin_)).lexically_normal();
-  if (!moved.has_filename())
-    moved = moved.parent_path();
-  return input_exists(moved) ? moved.string() : stored;
+  // The run may have been opened through a link, such as "latest".
+  for (const auto& place :
+       {location, location_of_run(fs::canonical(run_, unknown))}) {
+    auto moved = (place / path.lexically_relative(origin_)).lexically_normal();
+    if (!moved.has_filename())
+      moved = moved.parent_path();
+    if (input_exists(moved))
+      return moved.string();
+  }
+  return stored;
 }
 
 /// For a run that has not recorded its location. Looks for the longest ending

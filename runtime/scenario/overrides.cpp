@@ -169,6 +169,15 @@ toml::table parse_setting(const std::string& setting) {
   }
 }
 
+std::string to_setting(toml::table layer) {
+  // A setting is a table with one key, whose braces are left out.
+  layer.is_inline(true);
+  std::ostringstream out;
+  out << toml::toml_formatter{layer, toml::format_flags::allow_unicode_strings};
+  auto text = out.str();
+  return text.substr(2, text.size() - 4);
+}
+
 std::map<std::string, std::string>
 assigned_values(const std::vector<std::string>& settings) {
   std::map<std::string, std::string> result;

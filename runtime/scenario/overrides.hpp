@@ -17,6 +17,9 @@ namespace caps {
 /// @throws input_error if the argument is malformed
 toml::table parse_setting(const std::string& setting);
 
+/// The inverse of `parse_setting`.
+std::string to_setting(toml::table layer);
+
 /// Maps each dotted key that `settings` assign to its last value, as TOML text.
 /// Inline tables are flattened: "a={b=1}" assigns "a.b".
 /// @throws input_error if a setting is malformed

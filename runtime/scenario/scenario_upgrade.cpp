@@ -126,14 +126,7 @@ std::string upgrade_setting(std::string setting, int64_t version) {
   auto layer = stored;
   if (version <= 9)
     scenario_9::add_bandwidth_units(layer);
-  if (layer == stored)
-    return setting;
-  // A setting is a table with one key, whose braces are left out.
-  layer.is_inline(true);
-  std::ostringstream out;
-  out << toml::toml_formatter{layer, toml::format_flags::allow_unicode_strings};
-  auto text = out.str();
-  return text.substr(2, text.size() - 4);
+  return layer == stored ? setting : to_setting(std::move(layer));
 }
 
 } // namespace caps

@@ -25,9 +25,33 @@ namespace caps {
 
 namespace {
 
+/// Makes the paths of all traces within `value` absolute.
+void resolve_traces(toml::node& value) {
+  if (auto* entries = value.as_array())
+    for (auto& entry : *entries)
+      resolve_traces(entry);
+  if (auto* table = value.as_table())
+    for (auto&& [key, entry] : *table) {
+      if (auto* path = entry.as_string();
+          path != nullptr && key == "trace" && !path->get().empty())
+        *path
+          = std::filesystem::absolute(path->get()).lexically_normal().string();
+      resolve_traces(entry);
+    }
+}
+
+/// A stored setting is read again from other working directories.
+std::string with_absolute_traces(const std::string& setting) {
+  const auto given = parse_setting(setting);
+  auto resolved = given;
+  resolve_traces(resolved);
+  return resolved == given ? setting : to_setting(std::move(resolved));
+}
+
 /// Adds the absolute path and the digest of each new data file, as a resolved
 /// scenario has them.
 std::vector<std::string> with_pinned_files(std::vector<std::string> settings) {
+  std::ranges::transform(settings, settings.begin(), with_absolute_traces);
   auto assigned = assigned_values(settings);
   for (auto [table, key] : pinned_file_keys) {
     auto given = assigned.find(fmt::format("{}.{}", table, key));

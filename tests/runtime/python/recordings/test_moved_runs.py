@@ -38,6 +38,16 @@ def test_a_moved_project_verifies_forks_and_resumes(sandbox, project):
     torch.testing.assert_close(found, expected, rtol=0, atol=0)
 
 
+def test_a_moved_fork_finds_its_own_trace_through_a_link(sandbox, project):
+    train(sandbox)
+    change = "--set=link.trace=old/times.txt"
+    sandbox.command("fork", "old/runs/a", "--at=100", change, "--out=old/runs/fork")
+    project.rename(sandbox.path / "new")
+    (sandbox.path / "latest").symlink_to("new/runs/fork")
+    for run in "new/runs/fork", "latest":
+        assert "all as recorded" in sandbox.command("replay", "--verify", run)
+
+
 def test_a_copy_uses_its_own_files_and_checks_them(sandbox, project):
     train(sandbox)
     copy = shutil.copytree(project, sandbox.path / "copy")
