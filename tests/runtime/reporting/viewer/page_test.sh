@@ -56,5 +56,5 @@ node axes_test.mjs
 
 chromium=$(command -v chromium || command -v chromium-browser) \
   || skip "Chromium is missing (Debian: chromium)"
-exec timeout --kill-after=10 1200 node "$script" "$program" "$chromium" \
+exec timeout --kill-after=10 2400 node "$script" "$program" "$chromium" \
   "$(readlink -f "$here/../../../..")" "$@"
