@@ -1,6 +1,8 @@
 """Counts what a built-in model copies between host and device, with the default recording."""
 
 import collections
+import contextlib
+import sqlite3
 from pathlib import Path
 
 import pytest
@@ -63,3 +65,17 @@ def test_messages_that_crossed_processes_replay_on_the_device():
     """A ring forwards what it receives. That is in host memory here, but not in the replay."""
     train("out", PROTOCOLS["all_reduce"], 2, "--processes=2")
     command("replay", "out", "--verify", PLUGIN)
+
+
+def test_the_final_weights_have_the_digests_of_the_cpu():
+    """Earlier events have only losses and norms, which may hide a change of one bit."""
+    digests = {}
+    for out, flags in ("device", []), ("cpu", ["--set=model.device=cpu"]):
+        command(
+            "--scenario=scenario.toml", PLUGIN, f"--out={out}", "--set=training.steps=2", *flags
+        )
+        with contextlib.closing(sqlite3.connect(f"{out}/run.caps")) as file:
+            rows = "SELECT destination, state FROM event WHERE state NOTNULL ORDER BY sequence"
+            digests[out] = dict(file.execute(rows))
+    assert len(digests["cpu"]) == NODES
+    assert digests["device"] == digests["cpu"]
