@@ -114,7 +114,7 @@ def trials_csv(study: Study, searches: Iterable[Search]) -> str:
             )
     text = io.StringIO()
     columns = dict.fromkeys(["method", "setting", *keys, *rows[0]])
-    lines: list[list[object]] = [
+    lines: list[list[Any]] = [
         list(columns),
         *([row.get(column) for column in columns] for row in rows),
     ]

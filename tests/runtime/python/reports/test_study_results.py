@@ -3,6 +3,7 @@
 import itertools
 import json
 import math
+import re
 import shutil
 import subprocess
 from types import SimpleNamespace
@@ -190,7 +191,7 @@ def test_markdown_names_the_setting_of_each_column(table):
     header, _, server, other, _, caption = table.markdown().splitlines()
     assert header.startswith("| method | IID: test accuracy (%) | IID: time to 70 % (s) | ")
     assert server.startswith("| server | **81.0 ± 1.4** | 1.50 ± 0.71 | ")
-    assert other.startswith(r"| A&B\_1 | 78.00 ± 0.00 | **0.50 ± 0.00** | ")
+    assert other.startswith(r"| A\&B\_1 | 78.00 ± 0.00 | **0.50 ± 0.00** | ")
     assert caption == (
         "Mean ± standard deviation over seeds 1, 2. Bold: best. "
         "Tuned on validation data: learning rate. (k/n): only k of n runs reached the target."
@@ -384,8 +385,11 @@ def test_the_files_agree_with_the_runs(results):
         values = [100 * summary["mean_test_acc"] for summary in summaries]
         assert table.loc[key].iloc[:2].tolist() == approx([np.mean(values), np.std(values, ddof=1)])
         assert results.table.loc[key] == approx(np.mean(values))
+        # The digits depend on the spread.
+        rounded = [f"{np.mean(values):.{digits}f}" for digits in range(4)]
         for name in ("table.md", "table.tex", "study.html"):
-            assert f"{np.mean(values):.2f}" in (results.folder / name).read_text()
+            numbers = re.findall(r"\d+(?:\.\d+)?", (results.folder / name).read_text())
+            assert set(rounded) & set(numbers)
     assert (results.folder / "figure.pdf").read_bytes().startswith(b"%PDF")
 
 
