@@ -297,7 +297,7 @@ def test_a_curve_has_the_joined_model_once_all_its_parts_exist(parts):
     assert line.get_xdata() / line.get_xdata()[0] == approx(last.to_numpy() / last.iloc[0])
 
 
-def test_the_viewer_compares_a_node_with_the_joined_model(parts):
+def test_the_viewer_compares_a_nodes_own_stage_with_the_joined_model(parts):
     parts.train("pipeline", *SHORT)
     run, initial = caps.load(parts.path / "out", trust=True), example("stages").task().model
     with run.viewer() as viewer:
@@ -306,12 +306,7 @@ def test_the_viewer_compares_a_node_with_the_joined_model(parts):
         headers = {"Authorization": f"Bearer {token}"}
         with urlopen(Request(f"{address}/api/1/layers", body, headers)) as reply:
             found = {layer["name"]: layer["distance"] for layer in json.load(reply)["layers"]}
-    # Node 1 has trained only its own stage.
-    joined = run.state_dict()
-    assert found == {
-        name: 0 if name.startswith("1.") else approx(value.dist(joined[name]).item(), rel=0.02)
-        for name, value in initial.named_parameters()
-    }
+    assert found == {name: 0 for name, _ in initial.named_parameters() if name.startswith("1.")}
 
 
 def test_an_extended_run_equals_a_longer_one(parts):
