@@ -320,7 +320,10 @@ double other_file_bytes(const run_plan& plan, const memory_cost& state,
   auto copies = 1 + checkpoints + (scenario.checkpoint_best ? 1 : 0);
   auto overflows = run_snapshots(plan, state, processes)
                    > recorded_run_snapshots(plan, state, processes);
+  constexpr double client_row_bytes = 35; // in clients.csv
+  auto clients = plan.training.has_idle_nodes ? scenario.nodes : 0;
   return static_cast<double>(copies) * weights_bytes(plan)
+         + static_cast<double>(clients) * client_row_bytes
          + (overflows ? run_snapshot_bytes(plan, state) : 0);
 }
 

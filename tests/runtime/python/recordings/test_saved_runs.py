@@ -73,6 +73,10 @@ def versioned_layout(run):
         key: json.loads(text) if text.startswith(("{", "[")) else text for key, text in meta.items()
     }
     fields["outline.json"] = json.loads((run / "outline.json").read_text())
+    # Readers do without these, so they need no upgrade.
+    for outline in fields["outline"], fields["outline.json"]:
+        for optional in "asynchronous", "max_staleness":
+            outline.pop(optional, None)
     return (
         {"schema": meta["schema"]}
         | tables

@@ -255,7 +255,7 @@ def test_table_as_markdown_latex_and_html(tmp_path):
     assert TABLE.markdown().splitlines() == [
         "| run | acc % | sent |",
         "|---|---:|---:|",
-        r'| a\|b, "c" & \<d>\_{e} | 81.23 | 1.2 MB |',
+        r'| a\|b, "c" \& \<d>\_{e} | 81.23 | 1.2 MB |',
         "| plain | - | 0 B |",
     ]
     assert TABLE.latex().splitlines() == [
