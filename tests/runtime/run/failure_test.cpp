@@ -95,7 +95,7 @@ TEST_CASE("divergence in the last step is detected", "[failure]") {
 
 TEST_CASE("a full disk is reported and does not stop training", "[failure]") {
   cli_sandbox sandbox{};
-  small_disk disk{sandbox / "out", "28k"};
+  small_disk disk{sandbox / "out", "32k"};
   if (!disk.mounted()) {
     report_skip("mounting a tmpfs requires root");
     return;
@@ -118,8 +118,8 @@ TEST_CASE("a full disk is reported and does not stop training", "[failure]") {
 
 TEST_CASE("a disk full from the start is an error", "[failure]") {
   cli_sandbox sandbox;
-  // Enough space for files.txt, scenario.toml and outline.json.
-  small_disk disk{sandbox / "out", "12k"};
+  // Enough space for the lock, files.txt, scenario.toml and outline.json.
+  small_disk disk{sandbox / "out", "16k"};
   if (!disk.mounted()) {
     report_skip("mounting a tmpfs requires root");
     return;
@@ -133,7 +133,7 @@ TEST_CASE("a disk full from the start is an error", "[failure]") {
 
 TEST_CASE("a disk without room for the weights is rejected", "[failure]") {
   cli_sandbox sandbox;
-  small_disk disk{sandbox / "out", "4k"};
+  small_disk disk{sandbox / "out", "8k"};
   if (!disk.mounted()) {
     report_skip("mounting a tmpfs requires root");
     return;
