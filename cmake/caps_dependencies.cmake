@@ -56,6 +56,7 @@ function(caps_import name header)
     INTERFACE_INCLUDE_DIRECTORIES "${${variable}_INCLUDE_DIR}")
 endfunction()
 
+caps_import(utf8proc utf8proc.h)
 caps_import(xxhash xxhash.h)
 # Use xxHash's runtime SIMD dispatch if the library was built with it.
 include(CheckCXXSourceCompiles)

@@ -26,6 +26,7 @@ dependencies:
   - minizip=4.2
   - openssl=3
   # Scenarios, checksums, compressed datasets and reports.
+  - libutf8proc=2.11
   - nlohmann_json=3.12
   - tomlplusplus=3.3
   - xxhash=0.8

@@ -30,12 +30,4 @@ caps_sources(base GROUP base
   unicode_text.cpp
   utf8.cpp)
 
-set(unicode_tables "${CMAKE_CURRENT_BINARY_DIR}/unicode_tables.inc")
-add_custom_command(OUTPUT "${unicode_tables}"
-  COMMAND "${CAPS_PYTHON}" -I "${PROJECT_SOURCE_DIR}/cmake/unicode_tables.py" "${unicode_tables}"
-  DEPENDS "${PROJECT_SOURCE_DIR}/cmake/unicode_tables.py"
-  VERBATIM)
-target_sources(caps_base PRIVATE "${unicode_tables}")
-target_include_directories(caps_base PRIVATE "${CMAKE_CURRENT_BINARY_DIR}")
-
-target_link_libraries(caps_base PRIVATE caps::csv caps::xxhash Boost::headers)
+target_link_libraries(caps_base PRIVATE caps::csv caps::utf8proc caps::xxhash Boost::headers)

@@ -1,88 +1,28 @@
-// Trims, normalizes (Unicode Standard Annex 15) and case-folds UTF-8 text. The
-// build generates the tables with cmake/unicode_tables.py.
+// Trims, normalizes and case-folds UTF-8 text.
 
 #include "messages/base/unicode_text.hpp"
 
-#include "messages/base/utf8.hpp"
-
-#include <boost/locale/encoding_utf.hpp>
+#include <utf8proc.h>
 
 #include <algorithm>
-#include <array>
-#include <span>
+#include <cstdlib>
+#include <memory>
 
 namespace caps {
 
 namespace {
 
-// Each table is sorted, and each row starts with the characters to look up.
-#include <unicode_tables.inc>
-
-using boost::locale::conv::utf_to_utf;
-
-/// Returns the rest of the row that starts with `key`; empty if there is none.
-template <size_t Width, size_t Rows>
-std::span<const char32_t>
-look_up(const std::array<char32_t, Width> (&table)[Rows],
-        std::u32string_view key) {
-  auto key_of = [&](const auto& row) {
-    return std::u32string_view{row.data(), key.size()};
-  };
-  auto row = std::ranges::lower_bound(table, key, {}, key_of);
-  if (row == std::end(table) || key_of(*row) != key)
-    return {};
-  return std::span<const char32_t>{*row}.subspan(key.size());
-}
-
-std::u32string replace_characters(const std::u32string& text,
-                                  const auto& table) {
-  std::u32string result;
-  for (auto character : text)
-    if (auto found = look_up(table, {&character, 1}); found.empty())
-      result += character;
-    else
-      result.append(found.begin(), std::ranges::find(found, U'\0'));
-  return result;
-}
-
-/// 0 for a base character, such as a letter.
-char32_t combining_class(char32_t character) {
-  auto found = look_up(combining_classes, {&character, 1});
-  return found.empty() ? 0 : found.front();
-}
-
-std::u32string nfc_of(const std::u32string& text) {
-  // Split off all accents, and sort those of each base character.
-  auto parts = replace_characters(text, decompositions);
-  for (auto first = parts.begin(); first != parts.end();) {
-    auto last = std::ranges::find(first, parts.end(), U'\0', combining_class);
-    std::ranges::stable_sort(first, last, {}, combining_class);
-    first = last == parts.end() ? last : last + 1;
-  }
-  // Join each character to the last base character, unless one of the same
-  // class stands between them.
-  std::u32string result;
-  auto base = result.npos;
-  for (auto character : parts) {
-    auto own_class = combining_class(character);
-    if (base != result.npos
-        && (base + 1 == result.size()
-            || combining_class(result.back()) < own_class))
-      if (auto joined
-          = look_up(compositions, std::u32string{result[base], character});
-          !joined.empty()) {
-        result[base] = joined.front();
-        continue;
-      }
-    if (own_class == 0)
-      base = result.size();
-    result += character;
-  }
-  return result;
-}
-
-std::u32string code_points_of(std::string_view text) {
-  return utf_to_utf<char32_t>(text.data(), text.data() + text.size());
+/// Returns `text` itself if it is not UTF-8.
+std::string normalized(std::string_view text, int options) {
+  utf8proc_uint8_t* bytes = nullptr;
+  auto size = utf8proc_map(
+    reinterpret_cast<const utf8proc_uint8_t*>(text.data()), std::ssize(text),
+    &bytes,
+    static_cast<utf8proc_option_t>(UTF8PROC_STABLE | UTF8PROC_COMPOSE
+                                   | options));
+  std::unique_ptr<utf8proc_uint8_t, decltype(&std::free)> owner{bytes,
+                                                                std::free};
+  return size < 0 ? std::string{text} : std::string(bytes, bytes + size);
 }
 
 bool is_ascii_byte(char byte) {
@@ -114,22 +54,14 @@ std::string_view without_outer_spaces(std::string_view text) {
 }
 
 std::string to_nfc(std::string_view text) {
-  if (std::ranges::all_of(text, is_ascii_byte) || !is_utf8(text))
+  // Nearly all cells of a table are ASCII.
+  if (std::ranges::all_of(text, is_ascii_byte))
     return std::string{text};
-  return utf_to_utf<char>(nfc_of(code_points_of(text)));
+  return normalized(text, 0);
 }
 
 std::string case_folded(std::string_view text) {
-  if (!is_utf8(text))
-    return std::string{text};
-  if (!std::ranges::all_of(text, is_ascii_byte))
-    return utf_to_utf<char>(
-      nfc_of(replace_characters(nfc_of(code_points_of(text)), foldings)));
-  std::string result{text};
-  for (auto& letter : result)
-    if (letter >= 'A' && letter <= 'Z')
-      letter = static_cast<char>(letter - 'A' + 'a');
-  return result;
+  return normalized(text, UTF8PROC_COMPAT | UTF8PROC_CASEFOLD | UTF8PROC_IGNORE);
 }
 
 } // namespace caps
