@@ -11,6 +11,7 @@
 #include "runtime/os/standard_streams.hpp"
 #include "runtime/os/subprocess.hpp"
 #include "runtime/recording/debugger/position.hpp"
+#include "runtime/recording/format/lock_probe.hpp"
 #include "runtime/recording/replay/kernel_selection.hpp"
 #include "runtime/recording/replay/rerun_states.hpp"
 #include "runtime/reporting/outputs/output_directory.hpp"
@@ -82,14 +83,16 @@ public:
 
   fs::path find(const fs::path& run) {
     auto here = fs::is_directory(run) ? run / "run.caps" : run;
-    if (!options_.live || fs::exists(resolve_live_recording(here)))
+    if (!options_.live)
       return here;
+    if (fs::exists(resolve_live_recording(here)))
+      return wait_for(here);
     // A ":PORT" suffix distinguishes the address of a head from a directory.
     auto name = run.string();
     auto colon = name.rfind(':');
     if (colon == name.npos
         || name.find_first_not_of("0123456789", colon + 1) != name.npos)
-      return wait_for(run);
+      return wait_for(run.extension() == ".caps" ? run : run / "run.caps");
     auto recording = folder_.path() / fmt::format("{}.caps", heads_.size());
     heads_.emplace_back(
       [this, name] { return query_cluster_status(name, options_.identity); },
@@ -99,22 +102,27 @@ public:
   }
 
 private:
-  /// Blocks until the run's recording exists.
-  static fs::path wait_for(const fs::path& run) {
+  /// Blocks until a recording exists, and its writer has created the tables.
+  static fs::path wait_for(const fs::path& recording) {
+    using clock = std::chrono::steady_clock;
     auto notified = false;
-    auto begin = std::chrono::steady_clock::now();
+    auto begin = clock::now();
+    auto last_missing = begin;
     while (true) {
-      auto result = run.extension() == ".caps" ? run : run / "run.caps";
+      auto file = resolve_live_recording(recording);
       try {
-        recording_file file{resolve_live_recording(result)};
-        return result;
+        recording_file opened{file};
+        return recording;
       } catch (const data_error&) {
-        // Missing or not yet initialized.
+        if (!fs::exists(file))
+          last_missing = clock::now();
+        else if (clock::now() - last_missing > recording_lock_timeout)
+          throw;
       }
-      if (!notified
-          && std::chrono::steady_clock::now() - begin > notice_delay) {
+      if (!notified && last_missing - begin > notice_delay) {
         notified = true;
-        print_diagnostic("waiting for a run in {}\n", run.string());
+        print_diagnostic("waiting for a run in {}\n",
+                         recording.parent_path().string());
       }
       std::this_thread::sleep_for(poll_interval);
     }
