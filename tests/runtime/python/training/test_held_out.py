@@ -107,6 +107,7 @@ def test_only_the_fraction_decides_the_split_of_a_text(box):
         ("plain", ["seed=2", "data.split_seed=-1"], None),
         ("own_generator", ["seed=2"], None),
         ("own_seed", ["seed=2"], None),
+        ("own_seed", ["seed=0"], None),
         ("shards", ["seed=2"], None),
     ],
 )

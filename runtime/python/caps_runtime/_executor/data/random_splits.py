@@ -29,19 +29,27 @@ class RandomSplits:
     def watching(self) -> Iterator[None]:
         """Surrounds the code that builds the task."""
 
+        follows_run = True
+
         def randperm(size: int, generator: torch.Generator | None) -> torch.Tensor:
             order = torch.randperm(size, generator=generator)
-            # The task may have called torch.manual_seed.
-            if generator in (None, torch.default_generator) and torch.initial_seed() == self._seed:
+            is_default = generator in (None, torch.default_generator)
+            if is_default and follows_run and torch.initial_seed() == self._seed:
                 self._orders.append(order.cpu().numpy())
             return order
 
+        def manual_seed(seed: int) -> torch.Generator:
+            nonlocal follows_run
+            follows_run = False  # even if the task's own seed happens to be the run's
+            return originals[1](seed)
+
         names = vars(torch_datasets)
-        original, names["randperm"] = names["randperm"], randperm
+        originals = names["randperm"], torch.manual_seed
+        names["randperm"], torch.manual_seed = randperm, manual_seed
         try:
             yield
         finally:
-            names["randperm"] = original
+            names["randperm"], torch.manual_seed = originals
 
     def check(self, splits: Mapping[str, Any]) -> None:
         """Raises TaskError if a held-out set of `open_splits` is a part of such a shuffle."""
