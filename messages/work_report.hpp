@@ -39,6 +39,8 @@ struct contribution {
 };
 
 /// A node's work since its last such report. One accompanies each evaluation.
+/// A run begins with an empty report without a source. The stored history of a
+/// run that began in release 0.1.0 lacks it, like all other reports.
 struct work_report {
   /// Consumes no sequence number.
   message_stamp stamp;

@@ -434,6 +434,8 @@ void start_nodes(coordinator_pointer self) {
   // This restores the earlier outputs, which must not use up training time.
   if (resumes)
     state.config.on_resume();
+  else
+    state.config.observer->notify(work_report{});
   // Backdate the start of a resumed run, so that its time continues from the
   // snapshot. `started` holds minus that time, or 0 in a new run.
   auto elapsed = -state.started;

@@ -140,6 +140,7 @@ void sim_snapshotter::save_models() {
 void sim_snapshotter::begin(run_observer& observer) {
   coordinator_of(actors_).started = clock_.now().time_since_epoch();
   observer.notify(run_started{});
+  observer.notify(work_report{});
   if (actors_.membership)
     membership_of(actors_).start(actors_.coordinator, {});
   virtual_scheduler::of(system_)->run_ready();

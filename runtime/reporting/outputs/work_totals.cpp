@@ -68,6 +68,8 @@ void work_totals::notify(const run_event& event) {
 
 void work_totals::add(const work_report& report) {
   auto source = report.stamp.source;
+  if (source == no_node)
+    has_all_reports_ = true;
   if (is_training_node(source)) {
     auto& node = nodes_[source];
     node.timed_steps += report.steps;
@@ -126,6 +128,7 @@ int64_t work_totals::used_steps(const node_work& node) const {
 
 std::vector<double> work_totals::step_times() const {
   std::vector<double> result;
+  result.reserve(static_cast<size_t>(plan_.scenario.nodes));
   auto is_simulated = plan_.scenario.clock == "virtual";
   for (node_id id = 0; id < plan_.scenario.nodes; ++id)
     result.push_back(
@@ -169,6 +172,8 @@ double work_totals::online_fraction(node_id node) const {
 }
 
 std::optional<double> work_totals::goodput() const {
+  if (!has_all_reports_)
+    return std::nullopt;
   auto times = step_times();
   double possible = 0;
   for (size_t id = 0; id < times.size(); ++id) {
@@ -194,6 +199,8 @@ std::optional<double> work_totals::goodput() const {
 
 std::map<node_id, client_participation> work_totals::participation() const {
   std::map<node_id, client_participation> result;
+  if (!has_all_reports_)
+    return result;
   for (const auto& [id, node] : nodes_)
     if (node.client.sampled > 0)
       result.emplace_hint(result.end(), id, node.client);

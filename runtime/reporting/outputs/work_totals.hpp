@@ -38,7 +38,8 @@ public:
 
   /// The steps that the training nodes have taken and no server has discarded,
   /// as a fraction of those that they could have computed in the run's time.
-  /// Unset if no step has taken time, or [privacy] withholds the steps.
+  /// Unset if no step has taken time, [privacy] withholds the steps, or the
+  /// reports do not cover the whole run.
   std::optional<double> goodput() const;
 
   /// The mean seconds that each training node computes for one step. For a node
@@ -50,7 +51,8 @@ public:
   /// [availability], and has already joined. Failures do not reduce it.
   double online_fraction(node_id node) const;
 
-  /// Has an entry for each federated client that was sampled.
+  /// Has an entry for each federated client that was sampled. Empty if the
+  /// reports do not cover the whole run.
   std::map<node_id, client_participation> participation() const;
 
 private:
@@ -84,6 +86,7 @@ private:
   std::map<node_id, std::chrono::nanoseconds> joined_;
   /// The time of the last row of metrics.csv.
   double seconds_ = 0;
+  bool has_all_reports_ = false;
   bool has_stopped_early_ = false;
 };
 
