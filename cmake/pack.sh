@@ -2,6 +2,7 @@
 # dist/caps_runtime-torchVERSION.tar.xz, for a machine that has the same release
 # of PyTorch, but neither a compiler nor a network. Sourced by bootstrap, whose
 # functions and variables it uses.
+# shellcheck disable=SC2154
 
 # Relative to the build directory.
 packed_binaries=(caps_runtime tests/tests_models tests/tests_device tests/plugins/emulated_device.so)

@@ -71,7 +71,11 @@ sanitize_fuzz() {
   local seconds=${1:-60} folder=$root/build-fuzz
   [[ $seconds =~ ^[0-9]+$ ]] \
     || die "expected a number of seconds per fuzzer, found '$seconds'"
-  configure_with_clang fuzz "$folder"
+  # Clang uses the toolchain's standard library and glibc.
+  local gcc
+  gcc=$(dirname "$(c++ -print-libgcc-file-name)")
+  CXXFLAGS="--gcc-install-dir=$gcc --sysroot=$(c++ -print-sysroot)" \
+    configure fuzz "$folder" "-DCAPS_TOOLCHAIN=$release/toolchain"
   build "$folder" fuzzers
   local source name program failed=()
   for source in "$root"/tests/fuzz/*_fuzzer.cpp; do

@@ -24,7 +24,11 @@ jobs:
       # The tests create network namespaces, and wait for orphans to be reaped.
       options: --init --privileged --shm-size=2g
     steps:
+      # The linters ask git which files are new.
+      - run: apt-get update && apt-get install --yes --no-install-recommends ca-certificates git
       - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0
       - run: .ci/run
 
   packages:

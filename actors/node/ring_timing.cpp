@@ -172,6 +172,7 @@ ring_timing::over_links(const ring_traffic& traffic) {
 /// in the order of time.
 std::vector<ring_timing::duration>
 ring_timing::over_network(const ring_path& path, const ring_traffic& traffic) {
+  auto& network = network_.value();
   auto nodes = path.nodes.size();
   auto ready = traffic.starts;
   std::priority_queue<ring_hop, std::vector<ring_hop>, std::greater<>> due;
@@ -218,22 +219,22 @@ ring_timing::over_network(const ring_path& path, const ring_traffic& traffic) {
                   {}};
     link.apply_to(sent, now, bytes, /*may_be_lost=*/false);
     message.time = sent.outcome.delays[0];
-    by_ticket.emplace(network_->send(now, sent.request), message);
+    by_ticket.emplace(network.send(now, sent.request), message);
   };
 
   for (size_t rank = 0; rank < nodes; ++rank)
     schedule(rank, 0);
-  network_->restart_at(due.top().time);
+  network.restart_at(due.top().time);
   while (!due.empty() || !by_ticket.empty()) {
-    auto next = network_->next_event();
+    auto next = network.next_event();
     if (!due.empty() && (!next || due.top().time <= *next)) {
       auto message = due.top();
       due.pop();
       send(message);
     } else {
-      network_->advance(next.value());
+      network.advance(next.value());
     }
-    for (auto [ticket, time] : network_->take_arrivals()) {
+    for (auto [ticket, time] : network.take_arrivals()) {
       auto message = by_ticket.extract(ticket).mapped();
       if (auto rank = message.rank; message.hop + 1 == hops)
         departures_[rank]
@@ -243,8 +244,8 @@ ring_timing::over_network(const ring_path& path, const ring_traffic& traffic) {
       arrive(message, time + message.time);
     }
   }
-  while (auto next = network_->next_event()) // a snapshot needs it to be idle
-    network_->advance(*next);
+  while (auto next = network.next_event()) // a snapshot needs it to be idle
+    network.advance(*next);
   return ready;
 }
 

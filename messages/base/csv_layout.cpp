@@ -78,7 +78,7 @@ line_reading read_with(std::string_view text, const csv_layout& layout,
     result.fields = records.fields();
     if (count_filled(result.fields) > 0 && records.next_filled())
       result.next = records.fields();
-  } catch (const data_error&) {
+  } catch (const data_error&) { // NOLINT(bugprone-empty-catch)
     // The delimiter is wrong, or the reader of the table reports this fault.
   }
   auto is_known = [&](const std::string& name) {

@@ -4,6 +4,7 @@
 
 #pragma once
 
+#include <cstdint>
 #include <map>
 #include <string>
 #include <string_view>
@@ -14,7 +15,7 @@
 namespace caps {
 
 /// The values of `data.spellings`, which documents them.
-enum class spelling_rule { check, ignore_case, match_case, exact };
+enum class spelling_rule : uint8_t { check, ignore_case, match_case, exact };
 
 /// Returns the name that a field stands for. Unless the rule is `exact`, it has
 /// no outer spaces, is in Unicode's form NFC, and is "7" for "7.0".

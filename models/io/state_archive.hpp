@@ -44,7 +44,7 @@ public:
   void integers(std::string_view name, std::vector<int64_t>& value) override;
 
   /// Everything visited so far.
-  tensor_file contents() const;
+  virtual tensor_file contents() const;
 
 private:
   tensor_file file_;

@@ -32,6 +32,25 @@ add_test(NAME checks.format COMMAND find messages models actors runtime scenario
 set_tests_properties(checks.format PROPERTIES LABELS checks FIXTURES_REQUIRED python.venv)
 caps_test_timeout(checks.format 300)
 
+# caps_lint(language linter [arguments]): lints the files of new_files.py, if
+# the linter is installed.
+function(caps_lint language linter)
+  add_test(NAME checks.${language} COMMAND sh -c [[
+    command -v "$0" && exec "$@"
+    echo "$0 is missing; ./bootstrap test --full installs it as root" >>"$CAPS_SKIPPED_TESTS"
+    exit 77]]
+    ${linter} ${CAPS_TEST_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/check_${language}.py ${ARGN})
+  set_tests_properties(checks.${language} PROPERTIES
+    LABELS checks SKIP_RETURN_CODE 77 ENVIRONMENT ${caps_skipped_tests})
+  caps_test_timeout(checks.${language} 900)
+endfunction()
+
+if(NOT CAPS_SANITIZE)
+  caps_lint(cpp clang-tidy-22 ${PROJECT_BINARY_DIR})
+  caps_lint(shell shellcheck)
+  caps_lint(typescript npx ${PROJECT_BINARY_DIR}/npm)
+endif()
+
 add_test(NAME checks.deployment COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/lint_deployment.sh
   ${PROJECT_BINARY_DIR}/conda-linters)
 set_tests_properties(checks.deployment PROPERTIES LABELS "checks;long" TIMEOUT 900)

@@ -18,8 +18,9 @@ namespace {
 
 /// Makes `make_outer_optimizer` return null unless the task defines one.
 struct no_default_optimizer {
-  std::unique_ptr<optimizer> make(std::shared_ptr<const parameter_layout>,
-                                  at::TensorOptions) const {
+  std::unique_ptr<optimizer>
+  make(const std::shared_ptr<const parameter_layout>&,
+       at::TensorOptions) const {
     return nullptr;
   }
 };

@@ -37,6 +37,7 @@ std::string load_cuda_library() {
 
 // LibTorch looks for CUDA only once, and even operators for the CPU make it
 // look. So the library has to be there before `main`.
+// NOLINTNEXTLINE(bugprone-throwing-static-initialization)
 const std::string problem_of_loading_cuda = load_cuda_library();
 
 } // namespace

@@ -45,6 +45,7 @@ public:
     std::packaged_task<void()> run{[python_main, arguments]() mutable {
       init_math_threads();
       std::vector<char*> pointers;
+      pointers.reserve(arguments.size());
       for (auto& argument : arguments)
         pointers.push_back(argument.data());
       python_main(static_cast<int>(pointers.size()), pointers.data());

@@ -35,7 +35,7 @@ class snapshot_writer final : public state_writer {
 public:
   void bytes(std::string_view name, std::string& value) override;
 
-  tensor_file contents() const;
+  tensor_file contents() const override;
 
 private:
   std::vector<named_tensor> large_;

@@ -35,7 +35,8 @@ class Message(Mapping[str, Value]):
     def __init__(self, link: NodeLink, label: str, names: Sequence[str]) -> None:
         self._link, self._label, self._names = link, label, names
 
-    def __getitem__(self, name: str) -> Value:
+    # Only the protocol knows a field's type, and `Value` would need a cast at every use.
+    def __getitem__(self, name: str) -> Any:
         return self._link.get(self._label_of(name))
 
     def __contains__(self, name: object) -> bool:

@@ -39,8 +39,9 @@ public:
     return value;
   }
 
+  /// CAF's serializer needs a mutable value.
   template <class T>
-  void add(T value) {
+  void add(T value) { // NOLINT(performance-unnecessary-value-param)
     check(sink_(value));
   }
 

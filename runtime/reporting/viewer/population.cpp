@@ -44,6 +44,7 @@ json turns_json(std::span<const client_turn* const> turns, size_t limit) {
 json population_json(const run_timeline& timeline, int64_t from, int64_t to,
                      size_t columns) {
   std::vector<int64_t> times;
+  times.reserve(columns + 1);
   auto width = static_cast<double>(to - from) / static_cast<double>(columns);
   for (size_t i = 0; i < columns; ++i)
     times.push_back(std::min<int64_t>(

@@ -27,7 +27,7 @@ find_saved_forks(const std::filesystem::path& recording) {
         recording_file file{path};
         if (auto parent = find_parent(file); parent && parent->recording == own)
           result.emplace(path, *parent);
-      } catch (const error&) {
+      } catch (const error&) { // NOLINT(bugprone-empty-catch)
         // Another run's damaged recording is no concern of this one.
       }
     }

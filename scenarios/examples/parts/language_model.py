@@ -19,7 +19,7 @@ import caps_runtime as caps
 VOCABULARY, LENGTH = 32, 16
 
 
-def language_model(layers, dtype):
+def language_model(layers: int, dtype: torch.dtype) -> LlamaForCausalLM:
     """Only the adapters and the embedding, which is also the output layer, are trained."""
     config = LlamaConfig(
         vocab_size=VOCABULARY,
@@ -39,16 +39,16 @@ def language_model(layers, dtype):
 class Layer(nn.Module):
     """A decoder layer that needs only the hidden states, for sequences without padding."""
 
-    def __init__(self, layer, rotary):
+    def __init__(self, layer: nn.Module, rotary: nn.Module) -> None:
         super().__init__()
         self.layer, self.rotary = layer, rotary
 
-    def forward(self, hidden):
+    def forward(self, hidden: torch.Tensor) -> torch.Tensor:
         positions = torch.arange(hidden.shape[1], device=hidden.device)[None]
         return self.layer(hidden, position_embeddings=self.rotary(hidden, positions))
 
 
-def in_stages(model):
+def in_stages(model: LlamaForCausalLM) -> nn.Sequential:
     """Each stage has one layer. The first also has the embedding, and the last the output layer."""
     body = model.model
     stages = [nn.Sequential(Layer(layer, body.rotary_emb)) for layer in body.layers]
@@ -57,7 +57,7 @@ def in_stages(model):
     return nn.Sequential(*stages)
 
 
-def sequences(count, seed):
+def sequences(count: int, seed: int) -> TensorDataset:
     """Each sequence counts up in steps of 1 to 3. Its labels are the next tokens."""
     generator = torch.Generator().manual_seed(seed)
     start = torch.randint(VOCABULARY, (count, 1), generator=generator)
@@ -66,11 +66,11 @@ def sequences(count, seed):
     return TensorDataset(tokens[:, :-1].clone(), tokens[:, 1:].clone())
 
 
-def loss(model, batch):
+def loss(model: nn.Module, batch: list[torch.Tensor]) -> torch.Tensor:
     return cross_entropy(model(batch[0]).float().flatten(0, 1), batch[1].flatten())
 
 
-def task(stages=4, dtype="float32"):
+def task(stages: int = 4, dtype: str = "float32") -> caps.Task:
     """`dtype` is that of the parameters."""
     return caps.Task(
         in_stages(language_model(stages, getattr(torch, dtype))),

@@ -3,10 +3,13 @@
 runtime/docs/how_to/fragments.md explains it, and lists the differences from the paper.
 """
 
+from typing import Any
+
 import torch
 from torch.nn.functional import normalize
 
 import caps_runtime as caps
+from caps_runtime import Event, RoleNode
 
 
 class DecoupledDiLoCo(caps.Protocol):
@@ -21,21 +24,21 @@ class DecoupledDiLoCo(caps.Protocol):
     server_state = {"outer": caps.Optimizer(0.7, 0.9, nesterov=True), "steps": caps.State(0)}
 
     @property
-    def state(self):
+    def state(self) -> dict[str, caps.State]:  # type: ignore[override]
         return {
             "anchor": caps.State("weights"),  # the syncer's parameters, as last received
             "work": caps.State(0, shape=(self.fragment_count, 2)),  # steps and samples since then
             "request": caps.State("empty"),  # the unanswered request, and its fragment
         }
 
-    def start(self, node):
+    def start(self, node: RoleNode) -> None:
         node.servers.pull(then=self.begin)
 
-    def begin(self, node):
+    def begin(self, node: RoleNode) -> None:
         node.state["anchor"] = node.weights
         node.train(1, then=self.end_step)
 
-    def end_step(self, node, event):
+    def end_step(self, node: RoleNode, event: Event) -> None:
         node.state["work"] += torch.tensor([1, event.samples])
         if len(node.state["request"]):
             *request, index = node.state["request"].tolist()
@@ -47,7 +50,7 @@ class DecoupledDiLoCo(caps.Protocol):
         node.train(1, then=self.end_step)
 
     @caps.on_message
-    def synchronize(self, node, event):  # runs while the learner computes
+    def synchronize(self, node: RoleNode, event: Event) -> None:  # runs while the learner computes
         if "merged" in event:
             index = (event["fragment"] - 1) % self.fragment_count
             part = node.fragments[index]
@@ -55,14 +58,15 @@ class DecoupledDiLoCo(caps.Protocol):
             node.state["work"][index] = 0
         node.state["request"] = torch.tensor([*event.request, event["fragment"]])
 
-    def start_server(self, node, **values):
+    def start_server(self, node: RoleNode, **values: Any) -> None:
         values["fragment"] = node.step % self.fragment_count
-        limits = {"quorum": self.quorum, "grace": self.grace}
+        limits: dict[str, Any] = {"quorum": self.quorum, "grace": self.grace}
         node.gather(range(node.nodes - 1), self.synchronize, values, then=self.merge, **limits)
 
-    def merge(self, node, event):
+    def merge(self, node: RoleNode, event: Event) -> None:
         if not (replies := event.received):  # all learners are down
-            return node.after(1, then=self.start_server)
+            node.after(1, then=self.start_server)
+            return
         # Radial-directional averaging, weighted by the samples times the samples per step.
         deltas = torch.stack([reply["delta"] for reply in replies])
         shares = deltas.new_tensor([reply["samples"] ** 2 / reply["steps"] for reply in replies])
@@ -76,9 +80,9 @@ class DecoupledDiLoCo(caps.Protocol):
         if node.finish_step():
             self.start_server(node, merged=node.weights[part])
 
-    def cost(self, setting):
+    def cost(self, setting: caps.NodeSetting) -> dict[str, float]:
         messages = len(setting.out_neighbors)
         return {"messages": messages, "vectors": messages / self.fragment_count}
 
-    def scenario_defaults(self, nodes):
+    def scenario_defaults(self, nodes: int) -> dict[str, int]:
         return {"protocol.min_workers": 1}

@@ -150,5 +150,6 @@ caps_test_without_forks(python.fork_server python.hostile_directories
 if(NOT CAPS_SANITIZE)
   caps_python_test(types COMMAND
     ${CAPS_TEST_PYTHON} ${checks}/check_types.py ${caps_test_venv}-types)
+  set_tests_properties(python.types PROPERTIES SKIP_RETURN_CODE 77)
   add_subdirectory(third_party)
 endif()

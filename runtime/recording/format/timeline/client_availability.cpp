@@ -27,7 +27,7 @@ client_availability::client_availability(recording_file& file) {
 
 client_availability::status client_availability::at(size_t node,
                                                     int64_t time) const {
-  if (node >= clients_)
+  if (!times_ || node >= clients_)
     return {};
   auto [is_online, until]
     = times_->at(static_cast<node_id>(node),

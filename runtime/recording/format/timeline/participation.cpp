@@ -44,6 +44,7 @@ public:
     for (auto& [aggregator, ends] : round_ends_)
       std::ranges::sort(ends);
     std::vector<client_turn> result;
+    result.reserve(turns_.size());
     for (const auto& turn : turns_)
       result.push_back(conclude(turn));
     return result;
@@ -133,9 +134,10 @@ private:
   }
 
   bool is_too_stale(const turn_events& turn) const {
+    auto upload = turn.upload.value();
     const auto& own
-      = events_.of_node(static_cast<size_t>(events_[*turn.upload].node));
-    auto arrival = std::ranges::lower_bound(own, *turn.upload);
+      = events_.of_node(static_cast<size_t>(events_[upload].node));
+    auto arrival = std::ranges::lower_bound(own, upload);
     if (rule_.max_staleness < 0 || arrival == own.begin())
       return false;
     const auto& sender = events_[events_[turn.request].cause];

@@ -20,8 +20,16 @@ import {
 function fork(name, at, ...settings) {
   const out = `${folder}/runs/${name}`;
   execFileSync(program, [
-    ...["fork", stragglerRecording("straggler"), "--at", at, "--out", out],
-    ...["--force", "--quiet", "--threads", "1"],
+    "fork",
+    stragglerRecording("straggler"),
+    "--at",
+    at,
+    "--out",
+    out,
+    "--force",
+    "--quiet",
+    "--threads",
+    "1",
     ...settings.flatMap((x) => ["--set", x]),
   ]);
   return out;

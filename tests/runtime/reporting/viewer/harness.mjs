@@ -154,9 +154,15 @@ export async function ask({ address }, endpoint, parameters) {
 /** Six asynchronous peers, of which node 2 is five times slower. */
 export function stragglerRecording(name, settings = []) {
   return recording(name, "ideal_ring", [
-    ...["nodes.count=6", "node=[{id=2, slowdown=5}]", "link.latency=20ms"],
-    ...["protocol.name=pdmm_sgd", "communication.mode=async", smallTestSet],
-    ...['model={name="logistic"}', "training.duration=1s", "optimizer.lr=0.01"],
+    "nodes.count=6",
+    "node=[{id=2, slowdown=5}]",
+    "link.latency=20ms",
+    "protocol.name=pdmm_sgd",
+    "communication.mode=async",
+    smallTestSet,
+    'model={name="logistic"}',
+    "training.duration=1s",
+    "optimizer.lr=0.01",
     'data={name="synthetic", samples_per_node=640}',
     ...settings,
   ]);

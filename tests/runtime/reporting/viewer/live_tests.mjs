@@ -17,8 +17,11 @@ import {
 
 /** A run that lasts until it is stopped, and mostly sleeps. */
 const endless = [
-  ...["data={name='synthetic', train=300, test=50}", "model={name='logistic'}"],
-  ...["training.epochs=100000", "clock.kind=real", "compute.delay=50ms"],
+  "data={name='synthetic', train=300, test=50}",
+  "model={name='logistic'}",
+  "training.epochs=100000",
+  "clock.kind=real",
+  "compute.delay=50ms",
 ];
 
 /** Starts the program. Returns a function that ends it with a signal. */

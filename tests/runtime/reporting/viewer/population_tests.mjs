@@ -45,18 +45,16 @@ const phones = (name, protocol, settings = []) =>
   recording(name, "studies/cross_device/phones", [
     `nodes.count=${clients}`,
     `devices.file=${devices}`,
-    ...[`availability.file=${trace}`, "availability.start=0"],
-    ...[
-      "data={name='synthetic', train=1200, test=50}",
-      "partition={kind='iid'}",
-    ],
-    ...["network.uplink=10Mbit/s", "network.downlink=20Mbit/s"],
-    ...["host=[{nodes=[60], uplink='10Gbit/s', downlink='10Gbit/s'}]"],
-    ...[
-      "training.duration=2h",
-      "evaluation.test_samples=50",
-      "communication.timeout=2min",
-    ],
+    `availability.file=${trace}`,
+    "availability.start=0",
+    "data={name='synthetic', train=1200, test=50}",
+    "partition={kind='iid'}",
+    "network.uplink=10Mbit/s",
+    "network.downlink=20Mbit/s",
+    "host=[{nodes=[60], uplink='10Gbit/s', downlink='10Gbit/s'}]",
+    "training.duration=2h",
+    "evaluation.test_samples=50",
+    "communication.timeout=2min",
     `protocol={local_steps=2, ${protocol}}`,
     ...settings,
   ]);
@@ -145,11 +143,11 @@ await longTest("population: counts the dropouts of sites", async () => {
 
 await longTest("population: counts a crashed client as offline", async () => {
   const file = recording("crashed client", "protocols/fedavg", [
-    ...[
-      "data={name='synthetic', train=400, test=50}",
-      "partition={kind='iid'}",
-    ],
-    ...["nodes.count=4", "protocol.clients_per_round=4", "training.rounds=3"],
+    "data={name='synthetic', train=400, test=50}",
+    "partition={kind='iid'}",
+    "nodes.count=4",
+    "protocol.clients_per_round=4",
+    "training.rounds=3",
     "fault=[{node=1, at='25ms'}]",
   ]);
   const from = await view([file]);
