@@ -56,6 +56,7 @@ class DecoupledDiLoCo(caps.Protocol):
             part = node.fragments[index]
             node.weights[part] = node.state["anchor"][part] = event["merged"]
             node.state["work"][index] = 0
+        assert event.request  # the syncer sends only requests
         node.state["request"] = torch.tensor([*event.request, event["fragment"]])
 
     def start_server(self, node: RoleNode, **values: Any) -> None:
