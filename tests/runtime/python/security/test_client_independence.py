@@ -9,6 +9,7 @@ import random
 import re
 import sqlite3
 import struct
+import sys
 from contextlib import closing
 
 import numpy as np
@@ -171,6 +172,7 @@ def test_a_stored_run_that_went_without_a_client_still_opens(lab, settings, chan
     assert run.metrics["virtual_time"].max() < 8  # with the far client, each round takes 4 s
     assert len(run.events) == run.summary["recording"]["events"]
     lab.sandbox.command("replay", "out/run.caps", "--verify")
+    lab.sandbox.environment["CAPS_PYTHON"] = sys.executable  # for the report
     lab.sandbox.command("report", "out")
     assert "event" in ask_viewer(lab.sandbox, [run.folder], f"goto {len(run.events) - 5}")
     lab.sandbox.command("fork", "out", "--at=round 2", "--out=fork")

@@ -43,6 +43,7 @@ def classifier(flaw="", dropout=0):
     task = caps.Task(
         network(norms.get(flaw), dropout, inplace=True), data, data, loss=losses.get(flaw)
     )
+    task.labels = data.tensors[1]
     if flaw == "max_norm":
         task.model[0].table = nn.Embedding(3, 2, max_norm=1e9)
     if flaw == "overlap":

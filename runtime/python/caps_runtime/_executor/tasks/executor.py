@@ -138,8 +138,7 @@ class Executor(RequestHandler):
         seed_generators(settings.seed)
         earlier = process_settings()
         random_splits = RandomSplits(settings.seed)
-        with random_splits.watching():
-            task = self._load_task()
+        task = self._load_task(random_splits)
         # A private run must survive a pass that makes the GPU unusable.
         if self._privacy_level() != "none":
             self._obstacle = "the run is private"
@@ -526,10 +525,11 @@ class Executor(RequestHandler):
         self._channel.send(update)
         self._channel.receive(Done)
 
-    def _load_task(self) -> Task:
+    def _load_task(self, random_splits: RandomSplits) -> Task:
         def build() -> Task:
             seed_generators(self._settings.seed)
-            task, self._source_code = load_task(self._settings)
+            with random_splits.watching():
+                task, self._source_code = load_task(self._settings)
             return task
 
         task = build()
