@@ -102,7 +102,7 @@ csv_rows::csv_rows(csv_table table, const csv_columns_spec& columns)
     fail(table_.has_header()
            ? fmt::format("{}; found {}", expected, name_list(table_.columns()))
            : expected);
-  has_decimal_commas_ = table_.has_decimal_commas(positions_);
+  detect_decimal_commas();
 }
 
 csv_rows::csv_rows(const std::string& file, const file_digest& digest,
@@ -119,7 +119,12 @@ csv_rows::csv_rows(csv_table table, const std::vector<std::string>& names,
       header_.push_back(name);
       positions_.push_back(c);
     }
-  has_decimal_commas_ = table_.has_decimal_commas(positions_);
+  detect_decimal_commas();
+}
+
+void csv_rows::detect_decimal_commas() {
+  has_decimal_commas_ = table_.has_decimal_commas(positions_)
+                        || table_.find_ambiguous_point(positions_);
 }
 
 bool csv_rows::has(std::string_view column) const {

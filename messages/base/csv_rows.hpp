@@ -72,6 +72,8 @@ public:
   [[noreturn]] void fail(std::string_view text) const;
 
 private:
+  void detect_decimal_commas();
+
   csv_table table_;
   std::vector<std::string> header_;
   /// The position in `table_` of each column in `header_`.

@@ -129,6 +129,20 @@ bool csv_table::has_decimal_commas(const std::vector<size_t>& columns) const {
   return false;
 }
 
+std::optional<std::pair<size_t, size_t>>
+csv_table::find_ambiguous_point(const std::vector<size_t>& columns) const {
+  std::optional<std::pair<size_t, size_t>> result;
+  for (size_t row = 0; row < rows() && delimiter_ == ';'; ++row)
+    for (auto c : columns) {
+      auto text = without_outer_spaces(field(row, c));
+      if (may_group_thousands(text, '.'))
+        result = result.value_or(std::pair{row, c});
+      else if (has_separator(text, '.'))
+        return std::nullopt;
+    }
+  return result;
+}
+
 void csv_table::fail(size_t row, size_t column,
                      const std::string& description) const {
   throw data_error(fmt::format("{}:{}: {}: {}", path_, line(row),

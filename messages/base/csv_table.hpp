@@ -7,6 +7,7 @@
 #include <string>
 #include <string_view>
 #include <unordered_map>
+#include <utility>
 #include <vector>
 
 namespace caps {
@@ -53,6 +54,12 @@ public:
   /// Whether the numbers in these columns have decimal commas. "1,500" shows
   /// that only if the delimiter is a semicolon, because it may also mean 1500.
   bool has_decimal_commas(const std::vector<size_t>& columns) const;
+
+  /// Returns the row and column of a number such as "1.500" between semicolons,
+  /// which a spreadsheet saves for 1500. None if another number in these
+  /// columns, such as "0.25", shows that points are decimal.
+  std::optional<std::pair<size_t, size_t>>
+  find_ambiguous_point(const std::vector<size_t>& columns) const;
 
   size_t rows() const noexcept { return lines_.size(); }
 

@@ -4,6 +4,7 @@
 
 #include "models/data/table_split.hpp"
 
+#include "messages/base/csv_values.hpp"
 #include "messages/base/errors.hpp"
 #include "messages/base/mapped_file.hpp"
 #include "messages/base/name_list.hpp"
@@ -65,7 +66,7 @@ csv_table read_data_table(const std::string& path,
                                  "label; check data.delimiter",
                                  path, table.first_line()));
   for (size_t c = 0; c < names.size(); ++c)
-    if (table.column(names[c]) != c)
+    if (!table.is_unnamed(c) && table.column(names[c]) != c)
       throw data_error(fmt::format("{}:{}: duplicate column name '{}'; if this "
                                    "line is data, set data.header = false",
                                    path, table.first_line(),
@@ -76,6 +77,14 @@ csv_table read_data_table(const std::string& path,
 /// Whether a column is no part of the data, but was added when it was saved.
 bool is_added_column(const csv_table& table, size_t column) {
   return table.is_blank(column) || table.is_index(column);
+}
+
+/// Whether pandas or a spreadsheet has saved this in place of a value.
+bool is_error_value(std::string_view text) {
+  static const std::vector<std::string> texts{
+    "<NA>",    "NaT",    "#NV",   "#N/B",    "#N/D",  "#DIV/0!", "#NAME?",
+    "#VALUE!", "#WERT!", "#REF!", "#BEZUG!", "#NUM!", "#ZAHL!"};
+  return is_among(texts, text);
 }
 
 } // namespace
@@ -182,6 +191,15 @@ void table_split::detect_decimal_commas() {
     numeric.push_back(label_);
   has_decimal_commas_
     = options_.decimal == "," || table_.has_decimal_commas(numeric);
+  // Whoever names the delimiter also names a decimal comma.
+  if (has_decimal_commas_ || options_.delimiter != ",")
+    return;
+  if (auto cell = table_.find_ambiguous_point(numeric))
+    table_.fail(cell->first, cell->second,
+                fmt::format("'{}' may have a thousands separator; save all "
+                            "numbers without one, or set data.delimiter = "
+                            "\";\" if the point is decimal",
+                            table_.field(cell->first, cell->second)));
 }
 
 void table_split::select_rows() {
@@ -243,7 +261,8 @@ void table_split::warn_if_header_is_data() const {
 }
 
 /// Warns of columns of strictly rising or falling integers. If the file is
-/// sorted by class, such a row index reveals the label.
+/// sorted by class, such a row index reveals the label. In any order, that also
+/// holds for distinct integers under a name that R or pandas gives an index.
 void table_split::warn_of_identifiers() const {
   constexpr size_t rows_min = 10;
   if (rows_.size() < rows_min || features_.size() < 2)
@@ -257,7 +276,14 @@ void table_split::warn_of_identifiers() const {
       return !a || !b || *b != std::trunc(*b)
              || (ascends ? *a >= *b : *a <= *b);
     };
-    if (std::ranges::adjacent_find(rows_, breaks_sequence) == rows_.end())
+    std::set<int64_t> seen;
+    auto is_new_integer = [&](size_t row) {
+      auto integer = parse_csv_integer(value(row, c));
+      return integer && seen.insert(*integer).second;
+    };
+    if (std::ranges::adjacent_find(rows_, breaks_sequence) == rows_.end()
+        || (is_among({"X", "...1", "index", "level_0"}, table_.columns()[c])
+            && std::ranges::all_of(rows_, is_new_integer)))
       warn(fmt::format("column {:?} looks like a row index, which can leak the "
                        "label; if it is one, add it to data.drop_columns",
                        table_.columns()[c]));
@@ -386,6 +412,12 @@ std::string table_split::find_similar_names(
   std::string result;
   for (auto row : rows_) {
     auto name = category(row, column);
+    if (result.empty() && is_error_value(name) && !declared.contains(name))
+      result = fmt::format("{}:{}: {}: {:?} seems to be a missing value; add "
+                           "it to data.missing_values, or set data.spellings "
+                           "to \"match_case\" if it is a name",
+                           table_.path(), table_.line(row),
+                           abbreviated(table_.columns()[column]), name);
     if (auto other = names.add(name);
         other != nullptr && result.empty()
         && !(declared.contains(name) && declared.contains(*other)))

@@ -310,7 +310,9 @@ public:
                   int64_t clients)
     : trace_(trace),
       file_(std::move(table),
-            {.required = {"client", "start", "end"}, .optional = {"period"}}),
+            {.required = {"client", "start", "end"},
+             .optional = {"period"},
+             .mistaken_names = {{"cycle", "period"}, {"repeat", "period"}}}),
       periods_(static_cast<size_t>(clients)) {
     file_.for_each([this] { read_row(); });
   }

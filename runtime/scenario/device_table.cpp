@@ -53,6 +53,8 @@ device_columns device_table::read(int64_t nodes) const {
                  .mistaken_names = {{"bandwidth", "uplink"},
                                     {"download", "downlink"},
                                     {"down", "downlink"},
+                                    {"slowdown", "speed"},
+                                    {"step_time", "speed"},
                                     {"upload", "uplink"},
                                     {"up", "uplink"}}}};
   if (rows.header().size() < 2)

@@ -21,6 +21,7 @@ def saved_forms(frame):
         "quoted decimal commas": saved(decimal=","),
         "delimiter hint": "sep=;\n" + saved(sep=";"),
         "index": saved(index=True),
+        "doubled index": saved(frame.reset_index(names="Unnamed: 0"), index=True),
         "empty row with an index": saved(frame.reindex(range(len(frame) + 1)), index=True),
         "write.csv": saved(from_one, **like_r),
         "write.csv2": saved(from_one, **like_r, sep=";").replace(".", ","),

@@ -122,6 +122,20 @@ class Tables(ReaderTest):
         folder = self.splits("g,y\nx,0\nz,1\n", "g,y\nX,0\n")
         self.assert_refused(folder, 'test.csv:2: g: the categories "x" and "X"', categorical=["g"])
 
+    def test_a_point_between_semicolons_may_group_thousands(self):
+        folder = self.splits("a;y\n950;p\n1.200;q\n")
+        self.assert_refused(folder, "train.csv:3: a: '1.200' may have a thousands separator")
+        assert_allclose(self.load(folder, delimiter=";", **RAW).train.x.ravel(), [950, 1.2])
+        folder = self.splits("a;y\n0.5;p\n1.200;q\n")
+        assert_allclose(self.load(folder, **RAW).train.x.ravel(), [0.5, 1.2])
+
+    def test_an_error_value_is_no_class(self):
+        for text in "<NA>", "#NV":
+            folder = self.splits(f"a,y\n1,p\n2,{text}\n3,q\n")
+            self.assert_refused(folder, f'train.csv:3: y: "{text}" seems to be a missing value')
+            data = self.load(folder, missing="drop", missing_values=[text])
+            self.assertEqual(data.class_names, ["p", "q"])
+
     def test_errors_about_huge_rows_are_short(self):
         for text, message in [
                 ("," * 1_000_000, ":1: a row may have at most 1000000 fields"),
@@ -166,6 +180,8 @@ class Tables(ReaderTest):
                 ('a,y\n1,"no\n2,yes\n3,no"\n4,yes\n', "on line 2 seems to enclose"),
                 ("id,a,y\n" + "".join(f"{row},1,{row // 6}\n" for row in range(12)), "row index"),
                 ("id,a,y\n" + "".join(f"{-row}.0,1,{row // 6}\n" for row in range(12)),
+                 "row index"),
+                ("X,a,y\n" + "".join(f"{row * 5 % 12},1,{row % 2}\n" for row in range(12)),
                  "row index"),
                 ("a,y\n" + "".join(f"1,{row + 5}\n" for row in range(30)), "data.regression"),
                 ("a,y\n" + "1,p\n2,q\n" * 10 + "30,Total\n", "if it holds totals, remove line 22"),

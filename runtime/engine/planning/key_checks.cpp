@@ -215,6 +215,20 @@ void check_lossy_links(const run_plan& plan, source_map& locations) {
               plan.topology.out[static_cast<size_t>(edge.to)], edge.from));
 }
 
+/// pandas saves an unnamed column with the header "0", which is a valid time.
+void warn_of_header_in_trace(const run_plan& plan, source_map& locations) {
+  auto check = [&](const std::string& key, const auto& times) {
+    if (times && times->size() > 1 && times->front().count() == 0
+        && std::ranges::count(*times, times->front()) == 1)
+      locations.warn(key, "starts with a time of 0; if that line is the header "
+                          "of pandas, replace it with \"seconds\"");
+  };
+  const auto& first = plan.nodes.front();
+  if (first.compute.trace == plan.scenario.compute.trace)
+    check("compute.trace", first.compute.trace_times);
+  check("link.trace", first.new_link.trace_latencies);
+}
+
 /// Warns if `availability.file`, the trace of when each node is online, takes
 /// no node offline, or never brings some online.
 void warn_of_idle_trace(const run_plan& plan, source_map& locations) {
@@ -551,6 +565,7 @@ findings find_ineffective_keys(const run_plan& plan, source_map locations) {
   // Settings that have an effect, but probably not the intended one.
   check_lossy_links(plan, locations);
   warn_of_idle_trace(plan, locations);
+  warn_of_header_in_trace(plan, locations);
   warn_of_late_messages(plan, locations);
   note_frozen_copies(plan, locations);
   warn_unreached_milestones(plan, locations);

@@ -124,6 +124,7 @@ matrix_rows read_matrix(const network_options& options,
                                     {"loss", "packet_loss"},
                                     {"ping", "rtt"},
                                     {"rate", "bandwidth"},
+                                    {"speed", "bandwidth"},
                                     {"throughput", "bandwidth"}}}};
   if (file.header().size() < 3)
     file.fail("expected a header such as from,to,latency,bandwidth");

@@ -236,12 +236,14 @@ TEST_CASE("a bad trace names file and line", "[link]") {
   };
   refuse("0.1\nfast\n", ":2: 'fast' is not a valid duration");
   refuse("0.1\n0.2,0.3\n", ":2: '0.2,0.3' is not a valid duration");
+  refuse("0,1\n0,2\n", ":1: has 2 columns");
+  refuse("time\n0,1\n1.200\n", ":3: '1.200' is not a valid duration");
   refuse("0.1\n\n-0.1", ":3: '-0.1' is not a valid duration");
   refuse("nan", ":1: 'nan' is not a valid duration");
   refuse("inf", ":1: 'inf'");
   refuse("86401", ":1: '86401' is not a valid duration: expected a number of "
                   "seconds from 0 to 86400");
-  refuse("# nothing\n\n", ":2: the file contains no durations");
+  refuse("# nothing\n\n", ": the file contains no durations");
   refuse("", ": cannot read the trace: the file is empty");
   CHECK_THROWS_WITH(caps::read_times("/nowhere/trace.csv"),
                     contains("No such file"));

@@ -75,6 +75,45 @@ def test_saved_forms_give_the_clean_result(sandbox, kind):
         assert seconds(text.replace("inf", "Inf")) == clean, name
 
 
+def test_a_trace_of_times_gives_the_clean_result_or_names_the_cause(sandbox):
+    (sandbox.path / "s.toml").write_text(SCENARIO.replace('step_time = "1s"', 'trace = "t.csv"'))
+
+    def train(text, code=0):
+        (sandbox.path / "t.csv").write_text(text, newline="")
+        return sandbox.train("s", flags=["--force", "--record=off"], code=code)
+
+    times = pd.Series([0.25, 1.5, 0.125])
+    train("0.25\n1.5\n0.125\n")
+    clean = summary(sandbox)["virtual_seconds"]
+    for text in [
+        "\ufeff0.25\r\n1.5\r\n0.125\r\n",
+        "0.25,\n1.5,\n0.125,\n",
+        "Dauer\n0,25\n1,5\n0,125\n",
+        '"","x"\n"1",0.25\n"2",1.5\n"3",0.125\n',
+        times.to_csv(),
+        times.rename("seconds").to_csv(index=False),
+        times.to_csv(sep=";", decimal=","),
+    ]:
+        train(text)
+        assert summary(sandbox)["virtual_seconds"] == clean, text
+    assert "header of pandas" in train(times.to_csv(index=False))
+    assert "has 2 columns" in train("0,25\n1,5\n", code=2)
+
+
+@pytest.mark.parametrize(
+    ("key", "text", "cause"),
+    [
+        ("availability.file", "client;start;end\n0;0;7.200\n1;0;900\n", "thousands separator"),
+        ("availability.file", "client,start,end,repeat\n0,0,5,9\n1,0,5,9\n", "mean 'period'"),
+        ("devices.file", "client,slowdown,uplink\n0,2,1MB/s\n", "mean 'speed'"),
+    ],
+)
+def test_an_ambiguous_table_names_the_cause(sandbox, key, text, cause):
+    (sandbox.path / "s.toml").write_text(SCENARIO)
+    (sandbox.path / "t.csv").write_text(text)
+    assert cause in sandbox.train("s", f"{key}=t.csv", code=2)
+
+
 def write_visits(sandbox, users, labels):
     rows = [(user, i, label) for user in users for i, label in enumerate(labels)]
     pd.DataFrame(rows, columns=["user", "x", "y"]).to_csv(sandbox.path / "v.csv", index=False)
