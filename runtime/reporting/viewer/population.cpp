@@ -78,11 +78,13 @@ json cohort_json(const run_timeline& timeline, int64_t time, size_t limit) {
   auto others = std::ranges::stable_partition(
     cohort, [time](const auto* turn) { return turn->decided > time; });
   std::ranges::stable_sort(failed, std::greater{}, &client_turn::decided);
+  auto is_overdue = [&](const auto* turn) { return turn->round_end <= shown; };
   json result{{"time", time},
               {"counts", clients.counts_at(std::array{time}).front()},
               {"round", timeline.rounds().rounds_at(shown) + 1},
               {"size", cohort.size()},
               {"awaited", cohort.size() - others.size()},
+              {"overdue", std::ranges::count_if(others, is_overdue)},
               {"turns", turns_json(cohort, limit)},
               {"failures", turns_json(failed, limit)},
               {"notes", clients.notes()}};

@@ -204,12 +204,12 @@ await test("population: shows the round, as the debugger does", async () => {
         .join() === counts,
     Object.values(expected).join(),
   );
-  const { turns, awaited, size } = await ask(from, "cohort", {
+  const { turns, awaited, size, overdue } = await ask(from, "cohort", {
     time: dropout.decided,
   });
   assert.ok(turns.some((turn) => turn.outcome === delivered));
   await page.waitForSelector(
-    `.awaited:has-text("waits for ${awaited} of ${size} clients")`,
+    `.awaited:has-text("waits for ${awaited} of ${size - overdue} clients")`,
   );
   assert.match(
     await page.textContent(".failures li"),

@@ -232,6 +232,8 @@ export interface Cohort {
    * client stays in the round until it stops working. */
   size: number;
   awaited: number;
+  /** The turns among `size` that belong to earlier rounds. */
+  overdue: number;
   /** Up to the request's `limit`, the awaited ones first. */
   turns: Turn[];
   /** The failed turns so far: their totals, and the latest, up to `limit`. */

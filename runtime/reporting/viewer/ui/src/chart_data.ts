@@ -272,7 +272,11 @@ export function seriesOf(
     const serverCurve = data.curves.find(
       (curve) => curve.node === server && curve !== selected,
     );
-    if (serverCurve && spread.count > 1 && overlay.recordings.length === 1)
+    // The training metrics of a federated server are already its clients' mean.
+    const hasRange = spread.low.some((low, i) => low !== spread.high[i]);
+    const isMean = serverCurve?.values.every((x, i) => x === spread.middle[i]);
+    const addsLine = spread.count > 1 && (selected !== undefined || !isMean);
+    if (serverCurve && addsLine && overlay.recordings.length === 1)
       add({
         label: nodeName(run, serverCurve.node),
         color: seriesColor(color === seriesColor(0) ? 1 : 0),
@@ -288,7 +292,7 @@ export function seriesOf(
       emphasis: "strong",
       values: selected?.values ?? spread.middle,
     });
-    if (recording === state.recording && spread.count > 1)
+    if (recording === state.recording && hasRange)
       result.band = {
         of: spread.of,
         color,

@@ -179,7 +179,8 @@ function StackedChart({
 /** Says whom the server waits for, and lists the latest failed turns. */
 function Round({ store, cursor, cohort }: Props & { cohort: Cohort }) {
   const { run } = store.state;
-  const { time, round, size, awaited, turns, notes } = cohort;
+  const { time, round, awaited, overdue, turns, notes } = cohort;
+  const size = cohort.size - overdue;
   const select = (node: number, text: string | number, at = time) => (
     <button
       type="button"
@@ -205,11 +206,17 @@ function Round({ store, cursor, cohort }: Props & { cohort: Cohort }) {
         <b>Round {round}.</b> {hasSites ? "The sites wait" : "The server waits"}{" "}
         for {awaited > 0 ? formatCount(awaited) : "none"} of {formatCount(size)}{" "}
         {size === 1 ? "client" : "clients"} in the round
+        {named.length > 0 ? ":" : "."}
         {named.map(({ node }, i) => [
-          i === 0 ? ": " : ", ",
-          select(node, run.nodes[node]?.id ?? node),
+          " ",
+          <span class="named">
+            {select(node, run.nodes[node]?.id ?? node)}
+            {i + 1 < awaited ? "," : "."}
+          </span>,
         ])}
-        {awaited > named.length ? ", …" : "."}
+        {awaited > named.length && " …"}
+        {overdue > 0 &&
+          ` ${formatCount(overdue)} late ${overdue === 1 ? "client is" : "clients are"} still at work.`}
       </p>
       <p class="totals">
         <b>So far</b>

@@ -50,7 +50,11 @@ export function installShortcuts(
     g: () => store.set({ grouped: !store.state.grouped }),
     a: () => store.set({ arrows: !store.state.arrows }),
     t: () => toggleTheme(),
-    "/": () => document.getElementById("prompt")?.focus(),
+    "/": () => {
+      const prompt = document.querySelector<HTMLInputElement>("#prompt");
+      prompt?.focus();
+      prompt?.select();
+    },
     "?": () => store.set({ help: !store.state.help }),
     Escape: () => {
       if (store.state.help || store.state.breakdown) {
