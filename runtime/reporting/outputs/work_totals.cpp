@@ -10,6 +10,7 @@
 #include "runtime/reporting/outputs/throughput.hpp"
 
 #include <algorithm>
+#include <span>
 
 namespace caps {
 
@@ -60,6 +61,15 @@ void work_totals::notify(const run_event& event) {
       seconds_ = std::max(seconds_, row.time);
       if (is_training_node(row.node))
         nodes_[row.node].evaluated_step = row.step;
+      else if (row.node == plan_.scenario.nodes)
+        apply_uploads_before(row.step);
+    },
+    [&](const evaluation_report& report) {
+      // The result of a peer is the model of its last complete round.
+      if (report.final && plan_.training.servers.empty()
+          && is_training_node(report.stamp.source) && !report.weights.empty())
+        nodes_[report.stamp.source].unfinished_steps = std::max<int64_t>(
+          0, report.stamp.step - static_cast<int64_t>(report.stamp.version));
     },
     [&](const stopping_report& report) {
       has_stopped_early_ = !report.reason.empty();
@@ -80,10 +90,26 @@ void work_totals::add(const work_report& report) {
   if (plan_.training.has_idle_nodes || source == plan_.scenario.nodes)
     for (const auto& entry : report.contributions)
       if (is_training_node(entry.node))
-        add(entry);
+        add(entry, source);
+  if (source == plan_.scenario.nodes)
+    apply_uploads_before(report.stamp.step);
 }
 
-void work_totals::add(const contribution& entry) {
+void work_totals::apply(const contribution& upload) {
+  nodes_[upload.node].accepted_steps += upload.steps;
+  if (upload.weight > 0)
+    uploads_[upload.round].emplace_back(upload.node, upload.weight);
+}
+
+void work_totals::apply_uploads_before(int64_t round) {
+  auto later = std::ranges::stable_partition(
+    buffered_, [round](const auto& upload) { return upload.round < round; });
+  for (const auto& upload : std::span{buffered_.begin(), later.begin()})
+    apply(upload);
+  buffered_.erase(buffered_.begin(), later.begin());
+}
+
+void work_totals::add(const contribution& entry, node_id aggregator) {
   auto& node = nodes_[entry.node];
   switch (entry.what) {
     case contribution::kind::sampled:
@@ -92,9 +118,11 @@ void work_totals::add(const contribution& entry) {
     case contribution::kind::accepted:
       ++node.client.accepted;
       node.client.staleness += entry.staleness;
-      node.accepted_steps += entry.steps;
-      if (entry.weight > 0)
-        uploads_[entry.round].emplace_back(entry.node, entry.weight);
+      node.has_uploads = node.has_uploads || entry.steps > 0;
+      if (aggregator == plan_.scenario.nodes)
+        buffered_.push_back(entry);
+      else
+        apply(entry);
       break;
     case contribution::kind::late:
       ++node.client.late;
@@ -117,13 +145,18 @@ int64_t work_totals::used_steps(const node_work& node) const {
   // An upload says how many steps it has. Other replies do not, so the steps of
   // a client that sends only those are divided evenly among its requests.
   if (const auto& client = node.client; client.sampled > 0)
-    return node.accepted_steps > 0
-             ? node.accepted_steps
-             : node.steps * client.accepted / client.sampled;
+    return node.has_uploads ? node.accepted_steps
+                            : node.steps * client.accepted / client.sampled;
   // Nodes train on until they learn that an evaluation has ended the run.
   auto steps = has_stopped_early_ ? std::min(node.steps, node.evaluated_step)
                                   : node.steps;
-  return std::max<int64_t>(0, steps - node.late_steps);
+  // A worker pushes its steps at the end of a round, or of its budget.
+  auto unfinished = node.unfinished_steps;
+  if (const auto& protocol = *plan_.training.protocol;
+      !plan_.training.servers.empty() && protocol.timing().fragments == 1
+      && plan_.training.times.has_duration())
+    unfinished = node.evaluated_step % protocol.local_steps();
+  return std::max<int64_t>(0, steps - node.late_steps - unfinished);
 }
 
 std::vector<double> work_totals::step_times() const {

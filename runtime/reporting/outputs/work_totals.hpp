@@ -36,7 +36,7 @@ public:
 
   void notify(const run_event& event) override;
 
-  /// The steps that the training nodes have taken and no server has discarded,
+  /// The steps that the training nodes have taken and that are in the result,
   /// as a fraction of those that they could have computed in the run's time.
   /// Unset if no step has taken time, [privacy] withholds the steps, or the
   /// reports do not cover the whole run.
@@ -61,19 +61,24 @@ private:
     int64_t steps = 0;
     /// The step of the node's last evaluation.
     int64_t evaluated_step = 0;
+    /// The steps of a peer that its final model lacks.
+    int64_t unfinished_steps = 0;
     /// From the node's reports.
     int64_t timed_steps = 0;
     double compute_seconds = 0;
     /// From the servers' reports.
     int64_t accepted_steps = 0;
     int64_t late_steps = 0;
+    bool has_uploads = false;
     /// Without its `weight`.
     client_participation client;
   };
 
   bool is_training_node(node_id node) const;
   void add(const work_report& report);
-  void add(const contribution& entry);
+  void add(const contribution& entry, node_id aggregator);
+  void apply(const contribution& upload);
+  void apply_uploads_before(int64_t round);
   void add(const view_row& view);
   int64_t used_steps(const node_work& node) const;
 
@@ -82,6 +87,8 @@ private:
   std::map<node_id, node_work> nodes_;
   /// The clients and weights of the accepted uploads, by round.
   std::map<int64_t, std::vector<std::pair<node_id, double>>> uploads_;
+  /// The replies that the server has accepted, in a round that has not ended.
+  std::vector<contribution> buffered_;
   /// When each late joiner has first asked to join.
   std::map<node_id, std::chrono::nanoseconds> joined_;
   /// The time of the last row of metrics.csv.

@@ -56,7 +56,8 @@ class Finished:
             if not result.is_final:
                 return result.exit_code, progress(self.study, trial)
         if ended and all(result.diverged for result in ended.values()):
-            return DIVERGED, "all runs diverged"
+            others = ", or a column's function returned no number" if self.study.functions else ""
+            return DIVERGED, f"all runs diverged{others}"
         # A cell without results may be the one whose protocol logs the metric.
         is_complete = all(trial.is_over for trial in self.all_trials)
         if is_complete and (problems := self.unknown_columns()):

@@ -65,7 +65,9 @@ class Measure:
             return ""
         with np.errstate(all="ignore"):
             mean = self.scale * np.mean(values)
-            deviation = self.scale * np.std(values, ddof=1) if len(values) > 1 else None
+            size = np.max(np.abs(values)) or 1  # the squares might overflow
+            spread = np.std(np.divide(values, size), ddof=1) if len(values) > 1 else None
+        deviation = None if spread is None else self.scale * size * spread
         return rounded(mean, deviation, self.digits)
 
 

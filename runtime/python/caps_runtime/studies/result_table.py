@@ -147,6 +147,8 @@ class ResultTable:
         text, counts = measure.text(values), {}
         if measure.field in TARGET_FIELDS and len(values) < result.completed:
             text = f"{text} ({len(values)}/{result.completed})" if values else "never"
+        elif 0 < len(values) < result.completed:
+            text = f"{text} ({len(values)}/{result.completed})"
         if measure is self.measures[0]:
             if result.has_no_candidate:
                 return "NC"

@@ -67,6 +67,10 @@ def test_a_stopped_run_resumes_from_its_snapshot(sandbox, runs, name):
     after = json.loads(metadata(stopped)["boundary"])["after"]
     assert f"resuming from the run snapshot after event {after} " in output
     assert_same_results(stopped, runs / name)
+    # The work before the snapshot is unknown.
+    summary = caps.load(stopped).summary
+    assert summary["goodput"] is None
+    assert "sampled" not in (summary.get("clients") or {})
 
 
 @each_name

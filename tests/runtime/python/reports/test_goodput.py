@@ -70,6 +70,22 @@ def test_discarded_gradients_do_not_count(train, protocol):
     assert summary["goodput"] == approx(180 / 195, abs=4 / 195)
 
 
+@pytest.mark.parametrize(
+    ("protocol", "steps"),
+    [
+        ("name='diloco', local_steps=31", 4 * 31),
+        ("name='local_sgd', local_steps=25", 4 * 50),
+        ("name='async_diloco', local_steps=31", 4 * 31),
+        ("name='diloco', local_steps=100", 0),
+        # Each client uploads 7 times, and the last 3 uploads fill no buffer.
+        ("name='fedbuff', local_steps=8, buffer_size=5", 25 * 8),
+        ("name='fedbuff', local_steps=8, buffer_size=100", 0),
+    ],
+)
+def test_an_unfinished_round_does_not_count(train, protocol, steps):
+    assert train(f"protocol={{{protocol}}}")["goodput"] == approx(steps / 240)
+
+
 def test_a_late_client_contributes_nothing(train):
     summary = train(STRAGGLER, "protocol={name='fedavg', local_steps=5, deadline='700ms'}")
     # Eight rounds end in time, each with three uploads.

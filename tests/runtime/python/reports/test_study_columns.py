@@ -63,6 +63,18 @@ def test_columns_are_fields_logged_metrics_and_functions():
         study([pytest.fail], methods={"server": "async_sgd"}, secondary=["stalenes"])
 
 
+def test_an_entry_counts_the_runs_that_have_a_value():
+    def partial(run):
+        return 5 if run.folder.name == "seed-1" else float("nan")
+
+    def huge(run):
+        return 1e200 if run.folder.name == "seed-1" else 3e200
+
+    results = study(methods={"m": "async_sgd"}, seeds=[1, 2], secondary=[partial, huge])
+    assert "(1/2)" in results.markdown
+    assert "2.0e+200 ± 1.4e+200" in results.markdown
+
+
 def test_a_logged_metric_is_the_mean_of_its_last_values():
     Path("protocol.csv").write_text(
         "node,name,of,at,value\n0,a,,0,9\n0,a,,0,1\n1,a,,0,3\n0,NA,7,0,2\n0,NA,8,0,4\n"

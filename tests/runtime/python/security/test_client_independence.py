@@ -174,7 +174,8 @@ def test_a_stored_run_that_went_without_a_client_still_opens(lab, settings, chan
     lab.sandbox.command("replay", "out/run.caps", "--verify")
     lab.sandbox.environment["CAPS_PYTHON"] = sys.executable  # for the report
     lab.sandbox.command("report", "out")
-    assert "event" in ask_viewer(lab.sandbox, [run.folder], f"goto {len(run.events) - 5}")
+    event = len(run.events) - 5
+    assert f"#{event} at" in ask_viewer(lab.sandbox, [run.folder], f"goto {event}")
     lab.sandbox.command("fork", "out", "--at=round 2", "--out=fork")
     assert torch.equal(*(flat(lab.path / out / f"{NODES}.safetensors") for out in ("out", "fork")))
     lab.sandbox.command("resume", "out", "--set=training.rounds=6")
