@@ -63,6 +63,9 @@ struct line_reading {
 
   /// A title is one cell, or a few cells above a wider row of names.
   bool is_title() const {
+    // The header above a row index and one column.
+    if (fields.size() == 2 && !is_filled(fields[0]) && count_filled(next) == 2)
+      return false;
     return count_filled(fields) < 2 || next.size() == 1
            || (filled_width(next) > filled_width(fields) && !has_number(next));
   }
