@@ -76,17 +76,17 @@ def run_program() -> NoReturn:
 def run_cmake() -> NoReturn:
     """Replace this process with the toolchain's CMake, after installing that if it is missing."""
     script = """
-        source "$0"
-        release=$1/build
+        source "$1"
+        release=$2/build
         locked use_toolchain
         export CAPS_TOOLCHAIN=$release/toolchain
-        exec cmake "${@:2}"
+        exec cmake "${@:3}"
     """
     # `python3` may be missing from the path of an environment that is not active.
     path = f"{os.environ.get('PATH', os.defpath)}:{os.path.dirname(sys.executable)}"
     _replace_process(
         "bash",
-        ["bash", "-c", script, str(_PACKAGE / "share/caps/bootstrap"), str(workspace())],
+        ["bash", "-c", script, "bash", str(_PACKAGE / "share/caps/bootstrap"), str(workspace())],
         {"PATH": path, "CAPS_PYTHON": sys.executable, "caps_ROOT": str(_PACKAGE)},
     )
 

@@ -114,3 +114,20 @@ def test_the_command_runs_only_on_that_pytorch(home, tmp_path):
 def test_a_refusal_names_its_cause(tmp_path, release, settings, cause):
     result = build(tmp_path, "clone", fake_torch(tmp_path / "env", release), settings)
     assert result.returncode != 0 and cause in result.stderr and "Traceback" not in result.stderr
+
+
+def test_caps_cmake_passes_its_arguments_to_the_toolchains_cmake(tmp_path):
+    share = tmp_path / "share/caps"
+    (share / "cmake").mkdir(parents=True)
+    shutil.copy(ROOT / "bootstrap", share)
+    shutil.copy(ROOT / "runtime/python/caps_runtime/_bundle.py", tmp_path)
+    (share / "cmake/cmake").write_text('#!/bin/sh\necho "$CAPS_TOOLCHAIN" "$@"')
+    (share / "cmake/cmake").chmod(0o755)
+    (share / "cmake/conda.sh").write_text("use_toolchain() { PATH=$root/cmake:$PATH; }")
+    script = f"import runpy; runpy.run_path('{tmp_path}/_bundle.py')['run_cmake']()"
+    output = subprocess.check_output(
+        [sys.executable, "-c", script, "-B", "my build"],
+        env=os.environ | {"XDG_CACHE_HOME": str(tmp_path)},
+        text=True,
+    )
+    assert output == f"{tmp_path.resolve()}/caps/pip/build/toolchain -B my build\n"
