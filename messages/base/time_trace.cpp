@@ -71,7 +71,11 @@ size_t column_of_times(const csv_table& table) {
   for (size_t c = 0; c < table.columns().size(); ++c)
     if (!table.is_blank(c) && !table.is_index(c))
       filled.push_back(c);
-  if (table.rows() == 0 || filled.empty())
+  if (table.rows() == 0 && table.has_header())
+    throw input_error(fmt::format(
+      "{}:{}: '{}' is not a valid duration, and no row follows it",
+      table.path(), table.first_line(), abbreviated(table.columns().back())));
+  if (filled.empty())
     throw input_error(
       fmt::format("{}: the file contains no durations", table.path()));
   if (filled.size() > 1)
