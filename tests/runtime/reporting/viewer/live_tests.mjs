@@ -119,11 +119,12 @@ await longTest("live: follows the head of a cluster", async () => {
   const local = await view(["--live", `${folder}/runs/cluster`]);
   await local.end();
   const from = await view(["--live", head, "--identity", `${site}/cluster`]);
-  const page = await open("#metric=steps", { from });
+  const page = await open("", { from });
   await page.waitForSelector('header :text("3 nodes")');
   await page.waitForSelector(".live");
   await page.waitForFunction(() => {
-    const lines = [...document.querySelectorAll('[aria-label="steps"] .line')];
+    const chart = document.querySelector('[aria-label="train_loss"]');
+    const lines = [...(chart?.querySelectorAll(".line") ?? [])];
     return lines.length === 3 && lines.every((x) => x.getBBox().height > 0);
   });
   await stop("SIGINT");

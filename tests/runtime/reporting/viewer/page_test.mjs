@@ -267,8 +267,10 @@ await test("draws a hierarchy, with its server and straggler in view", async () 
   assert.deepEqual([nodes[20][1], nodes[24][1]], [17, 17]);
   const page = await open(`#event=${event}`, { from, prepare: watchTexts });
   await page.waitForSelector('header :text("20 clients, 1 server, 4 sites")');
-  await page.waitForSelector('.chart :text("range of clients")');
   await page.waitForSelector('[aria-label="test_acc"] span:text("server 20")');
+  // The server reports the mean of its clients, so no band is drawn or named.
+  await page.waitForSelector('[aria-label="train_loss"] span:text("mean")');
+  assert.equal(await page.locator('.chart :text("range of")').count(), 0);
   const lanes = await canvasTexts(page, ".timeline canvas", "server 20");
   const [first, second, third] = ["server 20", "client 17 (slow)", "site 21"];
   assert.ok(lanes[first].y < lanes[second].y);

@@ -73,13 +73,13 @@ t?r:[])}function vt(e){let t=new Map;for(let[r,o]of e.edges)e.nodes[o]?.role==="
 get(o)??-1;n.has(i)||n.set(i,[]),n.get(i)?.push(o)}),n}function yt({run:e,population:t,cohort:n,node:r}){let o=pe(e,"server");if(t){let s=[...n?.turns??[]].sort(
 (l,c)=>c.round-l.round||(c.end??e.end)-(l.end??e.end)).map(l=>l.node),a=r===null||s.includes(r)?[]:[r];return[...new Set([...o,...a,...s])]}let i=e.nodes.length>
 8?e.stragglers:[];return[...new Set([...o.slice(0,1),...i.slice(0,3).map(([s])=>s),...o,...pe(e,"site"),...e.nodes.keys()])]}function xt({run:e,event:t},n){return e.
-periods.filter(({first:o})=>o<=t).at(-1)?.stragglers.find(([o])=>o===n)?.[1]}var Zn=12,ui=1.5,ci=60;function er(e){return Math.max(e.pace*Zn,e.opening)}function Ue(e){return er(e)/Zn/ui}function Ge(e){let t=er(e),r=e.state===2&&e.end<2*t?
-e.end*1.02:t;return{window:[Math.floor(-e.pace/4),Math.max(Math.ceil(r),1e3)],speed:Math.max(Ue(e),e.end/ci)}}function Ke(e){let{metrics:t,ended:n}=e,r=n?.status===
-"diverged",o=ie(e)&&!r,i=(...a)=>a.find(l=>t.includes(l))??[],s=[i(...o?["train_loss"]:[],"loss","train_loss","train_backward_loss","steps"),r?i("norm","test_lo\
-ss"):i("test_acc","val_acc","test_loss","val_loss","norm","waited")].flat();return s.length>0?s:t.slice(0,2)}var wt=class{constructor(t){this.state=t}state;#e=new Set;set(t){
-let n=new Set;for(let r of Object.keys(t))this.state[r]!==t[r]&&n.add(r);if(n.size!==0){this.state={...this.state,...t};for(let r of[...this.#e])r(n)}}subscribe(t){
-return this.#e.add(t),()=>this.#e.delete(t)}redraw(t,n){let r=!1,o=()=>{r||(r=!0,requestAnimationFrame(()=>{r=!1,n()}))};return this.subscribe(i=>{t.some(s=>i.has(
-s))&&o()}),o(),o}};var tr={reading:250,growing:1500};function kt(e){let{run:t,following:n}=e.state;e.set({following:!n&&t.state===1,playing:!1})}var _t=class{constructor(t,n){this.
+periods.filter(({first:o})=>o<=t).at(-1)?.stragglers.find(([o])=>o===n)?.[1]}var Zn=12,ui=1.5,ci=60;function er(e){return Math.max(e.pace*Zn,e.opening)}function Ue(e){return er(e)/Zn/ui}function Ge(e){let t=er(e),r=e.state===2&&e.end<2*t||
+e.events===0?e.end*1.02:t;return{window:[Math.floor(-e.pace/4),Math.max(Math.ceil(r),1e3)],speed:Math.max(Ue(e),e.end/ci)}}function Ke(e){let{metrics:t,ended:n}=e,
+r=n?.status==="diverged",o=ie(e)&&!r,i=(...a)=>a.find(l=>t.includes(l))??[],s=[i(...o?["train_loss"]:[],"loss","train_loss","train_backward_loss","steps"),r?i("\
+norm","test_loss"):i("test_acc","val_acc","test_loss","val_loss","norm","waited")].flat();return s.length>0?s:t.slice(0,2)}var wt=class{constructor(t){this.state=
+t}state;#e=new Set;set(t){let n=new Set;for(let r of Object.keys(t))this.state[r]!==t[r]&&n.add(r);if(n.size!==0){this.state={...this.state,...t};for(let r of[...this.#e])
+r(n)}}subscribe(t){return this.#e.add(t),()=>this.#e.delete(t)}redraw(t,n){let r=!1,o=()=>{r||(r=!0,requestAnimationFrame(()=>{r=!1,n()}))};return this.subscribe(
+i=>{t.some(s=>i.has(s))&&o()}),o(),o}};var tr={reading:250,growing:1500};function kt(e){let{run:t,following:n}=e.state;e.set({following:!n&&t.state===1,playing:!1})}var _t=class{constructor(t,n){this.
 store=t;this.cursor=n;this.#n=t.state.run.state===0,t.subscribe(r=>{r.has("run")&&this.#t()}),this.#t(),t.state.following&&this.#r()}store;cursor;#e=!1;#n;async seekWhenAvailable(t){
 let{recording:n}=this.store.state,r=()=>{let{run:o}=this.store.state;return o.first+o.events>t||o.state===2};for(;this.store.state.recording===n&&!r();)await new Promise(
 o=>setTimeout(o,100));this.store.state.recording===n&&await this.cursor.go(`goto ${t}`)}#t(){let{state:t}=this.store.state.run;this.#e||t===2||(this.#e=!0,setTimeout(
@@ -508,8 +508,8 @@ store.state;if(!n)return;let o=t.map(l=>r?.values?.[l]).filter(l=>l!=null);if(o.
 i?(a-i)/(s-i):.5}#z(t,n,r){let{node:o}=this.store.state,i=this.#g(n),s=this.#s;for(let l of[this.#l,o])l!==null&&n.members.includes(l)&&zn(t,i,s+2,l===o);let a=n.
 members.map(l=>this.player.activityAt(l,r)[0]);ko(t,i,s,a,this.#N(n.members))}#L(t,n,r){let o=this.#p(n);if(o&&!o.open)return;let{moment:i,node:s,run:a}=this.store.
 state,l=this.#m(n),c=this.#y(n),d=n===s||n===this.#l;d&&zn(t,l,c,n===s);let m=this.player.activityAt(n,r),h=this.#N([n]),p=_o(t,l,c,m,h),g=String(a.nodes[n]?.id??
-n),f=h===void 0&&m[2]>=0,b=R();c>=yo?xo(t,l,c,g,p,f):(d||n===this.#u)&&In(t,this.#C(l,c+16),g,b.text);let v=this.#c[n],y=i?.nodes[n]?.[2];v&&y!==void 0&&In(t,v,
-`step ${y}`,b.muted)}};var js=[["space","play or pause"],["\u2192  \u2190","next or previous event"],["shift \u2192  \u2190","next or previous round"],["home  end","go to the start or\
+n),f=h===void 0&&m[2]>=0,b=R();c>=yo?xo(t,l,c,g,p,f):(d||n===this.#u)&&In(t,this.#C(l,c+16),g,b.text);let v=this.#c[n],y=i?.nodes[n]?.[2];v&&y!==void 0&&a.events>
+0&&In(t,v,`step ${y}`,b.muted)}};var js=[["space","play or pause"],["\u2192  \u2190","next or previous event"],["shift \u2192  \u2190","next or previous round"],["home  end","go to the start or\
  end"],[",  .","slower, faster"],["+  \u2212  0","zoom in, zoom out, whole run"],["\u2191  \u2193","select a node"],["w","show the causal chain"],["f","fork the\
  run at this event"],["b","show the time breakdown"],["c","expand the charts"],["p","pin this event for comparison"],["m","bookmark this event"],["l","follow a \
 live run"],["g","toggle node grouping"],["a","toggle messages in the timeline"],["/","enter a debugger command"],["esc","clear the selection"],["t","toggle dark\

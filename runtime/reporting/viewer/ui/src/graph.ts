@@ -542,7 +542,8 @@ export class Graph {
       );
     const caption = this.#captions[node];
     const step = moment?.nodes[node]?.[2];
-    if (caption && step !== undefined)
+    // Only events tell the steps.
+    if (caption && step !== undefined && run.events > 0)
       drawCaption(ctx, caption, `step ${step}`, theme.muted);
   }
 }

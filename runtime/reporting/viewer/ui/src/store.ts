@@ -97,7 +97,7 @@ export function stepSpeed(run: Run): number {
 export function initialView(run: Run): Pick<State, "window" | "speed"> {
   const steps = openingTime(run);
   const isShort = run.state === LoadState.complete && run.end < 2 * steps;
-  const to = isShort ? run.end * 1.02 : steps;
+  const to = isShort || run.events === 0 ? run.end * 1.02 : steps;
   return {
     window: [Math.floor(-run.pace / 4), Math.max(Math.ceil(to), 1000)],
     speed: Math.max(stepSpeed(run), run.end / secondsPerRun),
