@@ -26,7 +26,7 @@ function(caps_device_pytest name labels)
 endfunction()
 
 if(NOT CAPS_SANITIZE)
-  caps_device_pytest(assignment device)
+  caps_device_pytest(assignment "device;long")
   caps_device_pytest(built_in_copies device)
   caps_device_pytest(python_executor "device;long")
   caps_device_pytest(built_in "device;long")

@@ -75,6 +75,7 @@ set_tests_properties(${guide_tests} PROPERTIES
 caps_set_test_environment(${guide_tests})
 
 if(TEST guides.getting_started)
+  set_property(TEST guides.seeds APPEND PROPERTY LABELS long)
   caps_test_without_shortcuts(guides.getting_started)
   caps_test_without_forks(guides.membership) # it kills a child of the program
 endif()

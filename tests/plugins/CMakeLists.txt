@@ -155,7 +155,7 @@ add_test(NAME plugins.out_of_tree COMMAND ${CMAKE_COMMAND}
   -P ${CMAKE_CURRENT_SOURCE_DIR}/out_of_tree.cmake)
 caps_test_timeout(plugins.out_of_tree 300)
 set_tests_properties(plugins.out_of_tree PROPERTIES
-  LABELS plugins RESOURCE_LOCK installation
+  LABELS "plugins;long" RESOURCE_LOCK installation
   ENVIRONMENT "OMP_NUM_THREADS=1;OPENBLAS_NUM_THREADS=1")
 
 add_test(NAME plugins.built_ins COMMAND ${CMAKE_CTEST_COMMAND} --build-and-test

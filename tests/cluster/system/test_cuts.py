@@ -42,6 +42,8 @@ def run_unharmed(directory, settings, schedule, **options):
     return cluster.route_changes(outcome.results)
 
 
+@pytest.mark.long
+@pytest.mark.long
 def test_default_case(tmp_path):
     """One cut lasts, and one heals."""
     settings = [*MEMBERSHIP["elastic"], "topology.kind=ring", "training.epochs=14"]

@@ -21,6 +21,7 @@ def bare_python(tmp_path_factory):
 
 
 @pytest.mark.parametrize("command", ["report", "compare", "study"])
+@pytest.mark.matrix(3)
 def test_python_parses_the_options(sandbox, command):
     assert f"\n  {command} " in sandbox.command("--help-all")
     manual = sandbox.command("document", "man")
@@ -83,6 +84,7 @@ def test_a_series_figure_shows_untrusted_text_as_it_is():
     assert style.to_svg(series_figure(plot), plot["metric"]) == svg
 
 
+@pytest.mark.long
 def test_the_debugger_saves_plots(sandbox):
     sandbox.train("tiny", "training.epochs=1")
     plots = ["--command=plot loss --png a", "--command=plot loss --svg b"]

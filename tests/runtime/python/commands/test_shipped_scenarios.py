@@ -138,13 +138,13 @@ def assert_only_demonstrated(name, warnings, is_complete=True):
 
 
 @pytest.mark.parametrize("name", SCENARIOS)
-@pytest.mark.matrix(5)
+@pytest.mark.matrix(26)
 def test_check_of_a_scenario(shared_sandbox, queries, name):
     assert_only_demonstrated(name, {name: checked_warnings(shared_sandbox, queries, FOLDER / name)})
 
 
 @pytest.mark.parametrize("name", STUDIES)
-@pytest.mark.matrix(3)
+@pytest.mark.matrix(16)
 def test_check_of_every_cell(shared_sandbox, queries, name):
     with cells_of(name) as cells:
         warnings = {

@@ -273,6 +273,7 @@ def test_a_step_time_that_the_user_sets_is_no_assumption(box):
         assert not read_metrics(box.path / folder).assumes_step_time
 
 
+@pytest.mark.long
 def test_compare_by_protocol_and_bandwidth(box):
     output = box.command(
         "compare",

@@ -116,6 +116,7 @@ def run_with_memory_limit(box, limit, *arguments):
 
 @pytest.mark.parametrize("name", CASES)
 @pytest.mark.peak_memory
+@pytest.mark.long
 def test_estimates_are_close(box, name):
     arguments = flags(name, *CASES[name])
     estimate = json.loads(box.command("check", "s.toml", "--json", *arguments))["estimate"]
@@ -238,6 +239,7 @@ def cohort_estimate(box, *arguments):
 
 @pytest.mark.parametrize("name", COHORTS)
 @pytest.mark.peak_memory
+@pytest.mark.long
 def test_models_of_a_cohort_do_not_stay_in_memory(box, name):
     arguments = flags(name, *COHORT, *COHORTS[name])
     assert 0.3e9 < cohort_estimate(box, *arguments)["memory_bytes"] < 0.8e9
@@ -248,6 +250,7 @@ def test_models_of_a_cohort_do_not_stay_in_memory(box, name):
 @needs_large_disk
 @pytest.mark.parametrize("clock", ["virtual", pytest.param("real", marks=pytest.mark.long)])
 @pytest.mark.peak_memory
+@pytest.mark.long
 def test_stop_and_resume_of_a_cohort_need_no_memory_for_its_snapshot(box, clock):
     settings = [*COHORT, "training.rounds=3", "protocol.local_steps=1", f"clock.kind={clock}"]
     arguments = flags("fedavg", *settings, "link.latency=1s")
@@ -272,6 +275,7 @@ def test_large_cohort_takes_regular_snapshots(box):
     assert "snapshots are off" not in box.command("check", "s.toml", *arguments)
 
 
+@pytest.mark.long
 def test_full_disk_and_threads_do_not_change_a_cohort_s_result(box):
     arguments = ["--scenario=s.toml", *flags("fedavg", *COHORT, "nodes.count=80")]
     box.command(*arguments, "--out=spilled")

@@ -271,6 +271,7 @@ def build():
 """
 
 
+@pytest.mark.long
 def test_module_is_resolved_once(box):
     """The module takes 40 GB unless it is built on the meta device.
 

@@ -181,6 +181,7 @@ def test_check_estimates_the_memory_of_the_device(box):
     ],
     ids=["sample", "client"],
 )
+@pytest.mark.matrix(2)
 def test_a_failed_device_counts_as_zero_in_a_private_run(box, settings):
     # Only the real clock hides failures. Its noise and batches are secret, so make them not matter.
     box.environment["XDG_STATE_HOME"] = str(box.path / "state")

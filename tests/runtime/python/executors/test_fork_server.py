@@ -177,6 +177,7 @@ caps.run("ring.toml", None, {"training.epochs": 100000}, out="out", threads=1)
     assert sandbox.weights()
 
 
+@pytest.mark.long
 def test_a_killed_program_takes_its_own_server_with_it(sandbox):
     command = [os.environ["CAPS_RUNTIME"], "--scenario=ring.toml", "--set=training.epochs=100000"]
     # This names an inherited server that does not exist, so the program must start its own.

@@ -67,6 +67,7 @@ def test_a_piped_scenario_survives_the_reexecution(recorded, source):
     assert weights(recorded, "piped") == weights(recorded, "out")
 
 
+@pytest.mark.long
 def test_replay_and_fork_use_the_recorded_count(recorded):
     assert "all as recorded" in recorded.command("replay", "out/run.caps", "--verify")
     recorded.command("fork", "out/run.caps", "--at=1", "--out=fork")
@@ -86,6 +87,7 @@ def test_the_executors_of_other_hosts_select_the_kernels(sandbox, kernels):
 
 
 @pytest.mark.parametrize("count", [1, 2])
+@pytest.mark.matrix(2)
 def test_a_python_task_gets_the_threads(sandbox, count):
     sandbox.train("single", "task.python=small.py:counts_threads", f"intra_op_threads={count}")
     assert (sandbox.path / "threads").read_text() == str(count)

@@ -106,7 +106,7 @@ def results(sandbox, protocol, out):
 
 @pytest.mark.parametrize("seed", range(8))
 @pytest.mark.parametrize("protocol", PROTOCOLS)
-@pytest.mark.matrix(8)
+@pytest.mark.matrix(25)
 def test_flags_and_numbers_belong_to_the_node(sandbox, protocol, seed):
     options = draw(f"{protocol}{seed}", protocol, lambda stream: stream.sample(list(late.KEPT), 4))
     (sandbox.path / "whole.toml").write_text(scenario(protocol, options, STEPS))

@@ -74,6 +74,7 @@ def start(sandbox, last_call, *arguments, pass_fds=()):
         return pool.submit(in_thread).result()
 
 
+@pytest.mark.long
 def test_processes_train_and_new_programs_inherit_no_descriptor(sandbox):
     (sandbox.path / "waiting.py").write_text(TASK)
     (sandbox.path / "waiting.toml").write_text(SCENARIO)

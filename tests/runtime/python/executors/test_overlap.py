@@ -34,6 +34,7 @@ def make(meeting):
     "protocol",
     ["name='dsgd'", "name='ad_psgd'", "name='allreduce_sgd'", "name='dsgd', mix='fresh'"],
 )
+@pytest.mark.matrix(3)
 def test_all_nodes_step_at_once_with_the_same_bits(sandbox, protocol):
     """The fifth steps wait for each other, so the run would time out if they ran in turn."""
     (sandbox.path / "meeting.py").write_text(TASK)

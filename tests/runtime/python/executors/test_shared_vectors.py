@@ -41,6 +41,7 @@ def train(sandbox, protocol, *settings, out="out"):
 
 
 @pytest.mark.parametrize("protocol", COSTS)
+@pytest.mark.matrix(3)
 def test_requests_and_copied_bytes_per_step(sandbox, protocol):
     # If the kernel cannot report writes to copy-on-write pages, the executor must copy its inputs.
     with tempfile.TemporaryFile(buffering=0) as file:

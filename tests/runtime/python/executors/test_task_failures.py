@@ -16,7 +16,7 @@ def failing(how):
         ("hang", 5, ["did not respond within 3s", "in fail"]),
     ],
 )
-@pytest.mark.matrix(3)
+@pytest.mark.matrix(7)
 def test_a_failed_step_is_located_and_keeps_the_results(sandbox, how, code, messages):
     output = sandbox.train("ring", failing(how), "task.timeout=3s", code=code)
     for message in ["node 0 at step 5", *messages]:

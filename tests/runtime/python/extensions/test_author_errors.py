@@ -81,14 +81,14 @@ def test_a_barrier_waits_for_a_node_that_is_only_slow(sandbox):
         ("barrier", "crash of any one node", ["Node 0 has crashed", "Override lose()"]),
     ],
 )
-@pytest.mark.matrix(5)
+@pytest.mark.long
 def test_a_failed_check_names_the_mistake(sandbox, mistake, check, texts):
     found = failed_checks(sandbox, *planted(mistake))[check]
     assert [text for text in texts if text not in found] == [], found
 
 
 def test_no_check_passes_because_its_runs_abort(sandbox):
-    _, output = sandbox.execute("test-protocol", *planted("uncounted"), "--timeout=200", "--json")
+    _, output = sandbox.execute("test-protocol", *planted("uncounted"), "--timeout=10", "--json")
     passed = [x["name"] for x in json.loads(output)["checks"] if x["result"] == "passed"]
     assert passed == ["options"]
 

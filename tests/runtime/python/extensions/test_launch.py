@@ -277,6 +277,7 @@ def test_the_report_ranks_lines_by_waiting_time(sandbox):
     assert not re.search(r"fashion_mnist|lenet5|\bsgd\b", page)
 
 
+@pytest.mark.long
 def test_compare_shows_the_logged_metrics(sandbox):
     source = """
         import caps_runtime, torch
@@ -312,6 +313,7 @@ def test_commands_that_need_the_model_refuse(sandbox):
 
 
 @pytest.mark.parametrize("compute", ["step_time_std='5ms'", "measure=true"])
+@pytest.mark.matrix(2)
 def test_replay_and_fork_repeat_the_run(sandbox, compute):
     launch(
         sandbox,

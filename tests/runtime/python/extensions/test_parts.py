@@ -123,7 +123,7 @@ def test_gpipe_equals_gradient_accumulation(parts):
     assert len({seed for own in passes for seed, _ in own}) == STAGES * STEPS * MICRO_BATCHES
 
 
-@pytest.mark.matrix(2)
+@pytest.mark.matrix(5)
 @pytest.mark.parametrize(("stages", "micro_batches"), [(3, 5), (2, 1), (5, 8)])
 def test_the_idle_share_of_gpipe(parts, stages, micro_batches):
     sizes = f"nodes.count={stages}", f"task.options.stages={stages}"
@@ -161,6 +161,7 @@ def test_pipedream_equals_a_loop_with_delayed_weights(parts):
         pytest.param("{kind='join', node=6, at='100ms'}", marks=pytest.mark.long),
     ],
 )
+@pytest.mark.long
 def test_swarm_routes_around_a_lost_replica(parts, fault):
     """The replica is lost before its first gradient, so the updates are those of one model."""
     parts.train("swarm", *SHORT, SGD, f"fault=[{fault}]", task="swarm_task", protocol="Swarm")
@@ -198,6 +199,7 @@ def test_vertical_learning_equals_training_on_all_columns(parts):
     check_result(parts, task)
 
 
+@pytest.mark.long
 def test_actors_equal_a_loop_over_an_event_queue(parts):
     updates, slowdowns, latency = 20, (1, 1.37, 3.1), 0.002
     settings = f"training.rounds={updates}", "evaluation.every=1", SGD
@@ -273,6 +275,7 @@ def test_processes_give_the_same_model(parts):
 # -- the joined model ------------------------------------------------------------------------------
 
 
+@pytest.mark.long
 def test_stopping_checkpoints_and_evaluate_use_the_joined_model(parts):
     stopping = "stopping={metric='test_acc', target=0.6}"
     parts.train("pipeline", "evaluation.every=2steps", stopping, "checkpoint.best=true")
@@ -286,6 +289,7 @@ def test_stopping_checkpoints_and_evaluate_use_the_joined_model(parts):
         run.state_dict(0)
 
 
+@pytest.mark.long
 def test_a_curve_has_the_joined_model_once_all_its_parts_exist(parts):
     parts.train("pipeline", *SHORT, "link.latency=3ms")
     run = caps.load(parts.path / "out")
@@ -297,6 +301,7 @@ def test_a_curve_has_the_joined_model_once_all_its_parts_exist(parts):
     assert line.get_xdata() / line.get_xdata()[0] == approx(last.to_numpy() / last.iloc[0])
 
 
+@pytest.mark.long
 def test_the_viewer_compares_a_nodes_own_stage_with_the_joined_model(parts):
     parts.train("pipeline", *SHORT)
     run, initial = caps.load(parts.path / "out", trust=True), example("stages").task().model
@@ -309,6 +314,7 @@ def test_the_viewer_compares_a_nodes_own_stage_with_the_joined_model(parts):
     assert found == {name: 0 for name, _ in initial.named_parameters() if name.startswith("1.")}
 
 
+@pytest.mark.long
 def test_an_extended_run_equals_a_longer_one(parts):
     parts.train("vertical", *SHORT, out="long")
     parts.train("vertical", *SHORT, "training.steps=4")
@@ -389,6 +395,7 @@ def test_an_aligned_node_cannot_restart(parts):
         ("lambda node: f'{3 - node}'", "is untrained in the joined model"),
     ],
 )
+@pytest.mark.matrix(2)
 def test_missing_or_wrong_parts_degrade_the_run(parts, declared, warning):
     assert warning in parts.change_task(fields={"parts": declared})
     assert parts.summary()["status"] == "degraded"
@@ -441,7 +448,7 @@ def test_a_node_without_data_cannot_draw_a_batch(parts):
     assert "has no data, so it cannot draw a batch" in output
 
 
-@pytest.mark.matrix(2)
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("train", "settings"),
     [
@@ -601,6 +608,7 @@ class NormalizingParameterServer(caps.Protocol):
 @pytest.mark.parametrize(
     ("protocol", "length"), [(NormalizingServer, "rounds"), (NormalizingParameterServer, "steps")]
 )
+@pytest.mark.matrix(2)
 def test_a_server_keeps_the_statistics_of_its_own_layers(tmp_path, protocol, length):
     """The server normalizes four batches, whose means are 1 to 4."""
     layers = {"body": torch.nn.Linear(1, 1), "head": torch.nn.BatchNorm1d(1, momentum=None)}

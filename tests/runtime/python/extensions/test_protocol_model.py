@@ -267,7 +267,7 @@ def test_idle_nodes_finish_with_their_neighbors(sandbox):
         ([*code("pass"), "training.duration=1h"], "the run is deadlocked:"),
     ],
 )
-@pytest.mark.matrix(2)
+@pytest.mark.long
 def test_a_run_that_would_not_end_fails(sandbox, settings, text):
     code, output = sandbox.execute(
         "--scenario=protocols.toml", *(f"--set={setting}" for setting in settings)

@@ -71,6 +71,7 @@ def test_the_report_has_the_goodput_of_the_console_with_long_rounds(sandbox):
     assert goodput in (sandbox.path / "out/report.html").read_text()
 
 
+@pytest.mark.long
 def test_node_ids_act_like_faults(sandbox):
     output = train(sandbox, IDS, "report.html=true")
     assert live(sandbox) == IDS_LIVE
@@ -130,7 +131,7 @@ def test_forks_and_resumed_runs_continue_the_trace(sandbox):
 
 
 @pytest.mark.parametrize("flags", [["--clock=real"], ["--processes=2"]])
-@pytest.mark.matrix(2)
+@pytest.mark.long
 def test_real_clock(sandbox, flags):
     # An absence that has ended when the runtime gets to it is skipped, so these are long.
     trace = "0.1,remove,1\n3,add,3\n3.3,add,1\n"

@@ -72,7 +72,7 @@ def check_rejoined(sandbox, process, nodes):
 @pytest.mark.parametrize(
     ("protocol", "process", "nodes"), [("dsgd", 1, 5), ("async_sgd", 0, 6), ("sync_sgd", 2, 6)]
 )
-@pytest.mark.matrix(3)
+@pytest.mark.long
 def test_process_joins_after_the_start(sandbox, protocol, process, nodes):
     arguments = in_processes([*ELASTIC, f"protocol.name={protocol}"])
     code, output = kill_before_training(sandbox, arguments, [process])
@@ -116,6 +116,7 @@ def test_too_few_nodes_fail_the_start(sandbox, setting, processes, error):
     assert error in output
 
 
+@pytest.mark.long
 def test_setup_error_ends_the_run(sandbox):
     settings = ["task.python=small.py:only_at_head", "membership.elastic=true"]
     output = sandbox.train("ring", *settings, flags=["--processes=2"], threads=2, code=5)

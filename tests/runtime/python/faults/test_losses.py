@@ -27,6 +27,7 @@ from faults.test_recovery import (
 MORTAL = "task.python=mortal.py:task", "training.accumulation_steps=2", "training.batch_size=2"
 
 
+@pytest.mark.long
 def test_replaced_executors_change_no_bit(sandbox):
     settings = *MORTAL, "protocol.python=mortal.py:Protocol"
     sandbox.train("ring", *settings, out="reference")
@@ -165,7 +166,7 @@ def test_final_means_weight_the_nodes_that_finished_early(sandbox):
 
 
 @pytest.mark.parametrize(("elastic", "code"), [("true", 0), ("false", 5)])
-@pytest.mark.matrix(2)
+@pytest.mark.long
 def test_final_means_exclude_the_nodes_of_a_lost_process(sandbox, elastic, code):
     with sandbox.start(*in_processes([*SLOW, f"membership.elastic={elastic}"])) as run:
         try:
@@ -184,6 +185,7 @@ def test_final_means_exclude_the_nodes_of_a_lost_process(sandbox, elastic, code)
 
 
 @pytest.mark.parametrize(("elastic", "code"), [("true", 0), ("false", 5)])
+@pytest.mark.matrix(2)
 def test_the_traffic_of_a_killed_process_counts(sandbox, elastic, code):
     """The process is killed after at least 120 of 600 steps, and before any evaluation."""
     settings = ["training.epochs=120", "evaluation.every=120", "checkpoint.every=0"]

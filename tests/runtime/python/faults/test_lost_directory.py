@@ -52,6 +52,7 @@ def start_training(sandbox, command):
 
 @pytest.mark.parametrize("has_successor", [True, False])
 @pytest.mark.parametrize("command", COMMANDS)
+@pytest.mark.matrix(3)
 def test_a_command_that_loses_its_directory_fails(sandbox, command, has_successor):
     (sandbox.path / "s.toml").write_text(ENDLESS)
     (sandbox.path / "a.study.toml").write_text(STUDY)

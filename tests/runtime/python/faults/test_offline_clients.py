@@ -189,7 +189,7 @@ def test_a_lost_round_leaves_no_trace_in_the_client(box, kept):
         KEPT["state of a role"],
     ],
 )
-@pytest.mark.matrix(2)
+@pytest.mark.matrix(5)
 def test_a_python_task_undoes_a_lost_round(box, settings):
     """Its executor takes local steps ahead of the node, and has BatchNorm statistics."""
     (box.path / "s.toml").write_text(SCENARIO.partition("[data]")[0].replace("model =", "#"))
@@ -329,7 +329,7 @@ def test_a_run_ends_if_only_lost_clients_are_online(box, setting):
         KEPT["state of a role"],
     ],
 )
-@pytest.mark.matrix(2)
+@pytest.mark.matrix(5)
 def test_replay_forks_and_resumed_runs(box, settings):
     settings = *settings, "recording.snapshot_every=1", "checkpoint.every=4", "checkpoint.keep=0"
     train(box, random_cycles(0), *settings, "training.rounds=16")
@@ -347,6 +347,7 @@ def test_replay_forks_and_resumed_runs(box, settings):
 
 
 @pytest.mark.parametrize("flags", [["--clock=real"], ["--processes=2"]])
+@pytest.mark.matrix(2)
 def test_real_clock(box, flags):
     """Client 1 would need 20 s for its round, and client 3 is offline until long after the run.
 

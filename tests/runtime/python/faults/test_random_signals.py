@@ -150,6 +150,7 @@ def outcome(cluster, processes):
         *(pytest.param(kind, 2, marks=pytest.mark.long) for kind in JOBS),
     ],
 )
+@pytest.mark.matrix(3)
 def test_a_job_continues_after_signals_at_random_times(cluster, kind, processes):
     cluster.environment["PROCESSES"] = str(processes)
     out, requeued = cluster.path / OUT, cluster.path / "requeued"

@@ -190,7 +190,7 @@ def test_simulation_continues_exactly_from_snapshots_between_views(sandbox, name
 @pytest.mark.parametrize(
     ("name", "budget"), [("pdmm_sgd", 0), ("sync_sgd", 2**30), ("allreduce_sgd", 0)]
 )
-@pytest.mark.matrix(3)
+@pytest.mark.long
 def test_killed_run_resumes_on_any_number_of_processes_with_the_same_bits(sandbox, name, budget):
     settings = [*protocol(name), "training.epochs=60", "compute.delay=20ms"]
     settings += ["membership.elastic=false", f"recording.budget={budget}"]
@@ -215,7 +215,7 @@ def test_killed_run_resumes_on_any_number_of_processes_with_the_same_bits(sandbo
 
 
 @pytest.mark.parametrize(("name", "processes"), [("push_sum", 2), ("async_sgd", 2), ("dsgd", 1)])
-@pytest.mark.matrix(3)
+@pytest.mark.long
 def test_elastic_run_resumes_from_a_snapshot_after_view_changes(sandbox, name, processes):
     settings = [*protocol(name), "training.epochs=80", "compute.delay=20ms"]
     settings += ["membership.elastic=true", "membership.failure_timeout=30s"]
@@ -440,7 +440,7 @@ def test_run_in_processes_diverges(sandbox, settings):
     ("clock", "ending"),
     [("virtual", signal.SIGKILL), ("virtual", signal.SIGINT), ("real", signal.SIGKILL)],
 )
-@pytest.mark.matrix(3)
+@pytest.mark.long
 def test_run_beyond_its_budget_resumes_from_the_latest_snapshot(sandbox, clock, ending):
     settings = ["training.epochs=600", "evaluation.every=20", "compute.delay=1ms"]
     settings += ["checkpoint.every=0", "recording.snapshot_every=50steps"]

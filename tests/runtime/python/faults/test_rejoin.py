@@ -51,7 +51,7 @@ def distance_from_initial_mean(sandbox):
     ],
     ids=["link", "partition", "pause", "both"],
 )
-@pytest.mark.matrix(7)
+@pytest.mark.matrix(15)
 def test_push_sum_converges_to_the_initial_mean(sandbox, faults, failure_timeout, mode):
     sandbox.train(
         "tiny",

@@ -31,6 +31,7 @@ def has_open(process, file):
 
 
 @pytest.mark.parametrize(("mode", "code"), [("ro", 0), ("rw", 1)])
+@pytest.mark.matrix(2)
 def test_resume_waits_for_a_reader_but_not_for_a_writer(sandbox, part, mode, code):
     # Like a run that ends, a writable connection checkpoints the WAL when it closes.
     with reading(part, mode) as database, running(sandbox, "resume", "out") as run:

@@ -145,7 +145,7 @@ def summary(job):
     return json.loads((job.path / "out/summary.json").read_text())
 
 
-@pytest.mark.matrix(11)
+@pytest.mark.long
 @pytest.mark.parametrize("placement", PLACEMENTS)
 @pytest.mark.parametrize("model", MODELS)
 @pytest.mark.parametrize("family", FAMILIES)
@@ -265,6 +265,7 @@ def assert_same_updates(job, settings, placement):
 
 
 @pytest.mark.parametrize("placement", PLACEMENTS)
+@pytest.mark.matrix(3)
 def test_the_weights_wait_for_no_gradient_and_no_task_is_loaded_again(job, placement):
     (job.path / "prefetch").touch()
     run = start(job, *MODELS["task"], "training.steps=100000", flags=PLACEMENTS[placement])
@@ -322,7 +323,7 @@ def test_the_weights_stay_while_a_resumed_run_catches_up(job):
     assert len(stopped) == 3 and weight_files(job) == stopped
 
 
-@pytest.mark.matrix(2)
+@pytest.mark.matrix(7)
 @pytest.mark.parametrize(
     "link", ["link.latency=1000s", "link.bandwidth=1B/s", "network.uplink=8bit/s"]
 )
@@ -355,6 +356,7 @@ def test_a_stop_does_not_wait_for_emulated_links(job, processes, link):
 
 
 @pytest.mark.parametrize("processes", [1, 2])
+@pytest.mark.matrix(2)
 def test_a_killed_run_has_snapshots_by_elapsed_time(job, processes):
     """The run sends nothing, and completes neither a round nor an epoch."""
     settings = "protocol.name=diloco", "protocol.local_steps=50000", "training.steps=100000"

@@ -93,6 +93,7 @@ def test_node_0_with_local_buffers_is_rank_0_of_ddp(sandbox, ddp):
     "variant",
     [[], ["protocol.buckets=4", "protocol.allreduce=hierarchical", "host=[{nodes=[0, 2]}]"]],
 )
+@pytest.mark.matrix(2)
 def test_averaged_buffers_are_the_mean_over_the_ranks_of_ddp(sandbox, ddp, variant):
     train_replicas(sandbox, "adamw", 3, *variant)
     ranks = ddp("adamw")

@@ -216,7 +216,7 @@ ALL_FAULTS = FAULTS | {"cut site link": ["fault=[{kind='partition', link=[3, 0],
 
 @pytest.mark.parametrize("protocol", [EVERYTHING, [*DILOCO, HIERARCHICAL, INT8]])
 @pytest.mark.parametrize("fault", ALL_FAULTS)
-@pytest.mark.matrix(7)
+@pytest.mark.matrix(22)
 def test_all_nodes_end_identical_after_a_fault(sandbox, protocol, fault):
     links = "link={jitter='1ms', duplicate=0.2, reorder=0.2, reorder_delay='3ms'}"
     settings = [*protocol, *UNEVEN_SITES, *STATEFUL, links, "membership.failure_timeout=30ms"]

@@ -245,7 +245,7 @@ def test_lost_messages_and_forks_do_not_change_the_weights(sandbox, name):
 
 @pytest.mark.parametrize("name", VARIANTS)
 @pytest.mark.parametrize("fault", FAULTS)
-@pytest.mark.matrix(16)
+@pytest.mark.matrix(49)
 def test_all_nodes_end_identical_after_a_fault(sandbox, name, fault):
     links = "link={latency='5ms', jitter='2ms', duplicate=0.2, reorder=0.2, reorder_delay='3ms'}"
     settings = [*VARIANTS[name], *STATEFUL, links, "membership.failure_timeout=30ms"]

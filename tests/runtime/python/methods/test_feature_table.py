@@ -303,7 +303,7 @@ def test_the_published_table_is_current():
     assert TABLE.read_text() == table()
 
 
-@pytest.mark.matrix(11)
+@pytest.mark.matrix(34)
 @pytest.mark.parametrize("feature", FEATURES)
 @pytest.mark.parametrize("protocol", protocols())
 def test_pair(sandbox, protocol, feature):
@@ -313,7 +313,7 @@ def test_pair(sandbox, protocol, feature):
         feature(Experiment(sandbox, protocol))
 
 
-@pytest.mark.matrix(7)
+@pytest.mark.matrix(22)
 @pytest.mark.parametrize("declaration", range(len(DECLARATIONS)))
 @pytest.mark.parametrize(("name", "setting", "refused"), TASK_FEATURES)
 def test_task_declaration(sandbox, declaration, name, setting, refused):

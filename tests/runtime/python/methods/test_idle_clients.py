@@ -83,6 +83,7 @@ def snapshot_positions(box, out="out"):
 
 
 @pytest.mark.parametrize("variant", VARIANTS)
+@pytest.mark.matrix(3)
 def test_only_sampled_clients_are_recorded(box, variant):
     train(box, variant)
     sampled = clients_in(box, "SELECT destination FROM event WHERE kind = 'broadcast'")
@@ -140,6 +141,7 @@ def test_the_debugger_shows_a_client_without_events(box):
         assert not cursor.protocol_state(idle).get("control")
 
 
+@pytest.mark.long
 def test_a_start_handler_runs_at_every_client(box):
     (box.path / "own.py").write_text(PROTOCOL)
     (box.path / "s.toml").write_text(SCENARIO.replace('name = "fedavg", ', ""))
@@ -151,6 +153,7 @@ def test_a_start_handler_runs_at_every_client(box):
 
 
 @pytest.mark.peak_memory
+@pytest.mark.long
 def test_a_large_population_is_cheap_and_predicted(box):
     box.environment["CAPS_TEST_NO_FORK"] = "1"  # a fork maps fewer pages of its libraries
     settings = ["nodes.count=100000", "data.train=200000", "protocol.clients_per_round=50"]

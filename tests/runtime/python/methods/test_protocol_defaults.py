@@ -50,6 +50,7 @@ def resolved(box, *settings, **options):
 
 
 @pytest.mark.parametrize("name", PROTOCOLS)
+@pytest.mark.matrix(5)
 def test_the_name_alone_is_valid_without_a_warning(box, name):
     for nodes in 4, 8, 16:
         resolved(box, f"protocol.name={name}", f"nodes.count={nodes}")

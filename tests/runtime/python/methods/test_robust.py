@@ -228,7 +228,7 @@ def test_noise_is_normal_and_independent_between_steps_and_nodes(sandbox):
     ids=["sync_sgd", "fedavg", "diloco", "slowmo", "dsgd"],
 )
 @pytest.mark.parametrize("rule", RULES)
-@pytest.mark.matrix(7)
+@pytest.mark.long
 def test_an_attacker_affects_neither_the_status_nor_the_metrics(blobs, settings, rule):
     if rule == "centered_clipping":  # needs the norm of a whole update
         settings = [setting.replace("servers=2", "servers=1") for setting in settings]
@@ -262,7 +262,7 @@ def test_an_attack_defeats_protocols_without_a_robust_rule(blobs, protocol):
     [PEERS, ["protocol.name=sync_sgd"], FEDAVG],
     ids=["peers", "server", "fedavg"],
 )
-@pytest.mark.matrix(3)
+@pytest.mark.long
 def test_an_attack_is_reproducible(blobs, settings):
     node = 0 if settings == PEERS else 7
     fault = 'fault=[{kind="byzantine", node=2, attack="noise", scale=5}]'

@@ -158,7 +158,7 @@ def test_an_edge_that_keeps_up_never_fills(box, settings):
     ],
     ids=str,
 )
-@pytest.mark.matrix(2)
+@pytest.mark.matrix(5)
 def test_a_snapshot_of_full_edges_continues_exactly(box, settings):
     box.train("s", *settings, "recording.snapshot_every=15steps")
     assert waits(box)
@@ -224,6 +224,7 @@ def test_a_protocol_of_the_user_is_bounded(box, protocol, settings, windows):
 
 @pytest.mark.parametrize("processes", [1, 3])
 @pytest.mark.parametrize("limit", ["link.bandwidth=20MB/s", "network.uplink=40MB/s"])
+@pytest.mark.matrix(3)
 def test_the_real_clock_is_bounded_and_replays(box, limit, processes):
     box.train("s", REAL, limit, flags=[f"--processes={processes}"])
     assert summary(box)["status"] == "ok"
@@ -233,6 +234,7 @@ def test_the_real_clock_is_bounded_and_replays(box, limit, processes):
     box.command("fork", "out/run.caps", f"--at={middle}", "--out=fork")
 
 
+@pytest.mark.long
 def test_the_wait_for_a_killed_process_ends(box):
     settings = REAL, THIN, "training.steps=80", "membership.elastic=true"
     flags = "--scenario=s.toml", "--out=out", "--processes=3"

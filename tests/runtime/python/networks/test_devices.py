@@ -137,6 +137,7 @@ def test_a_fork_pins_its_new_file(box):
     assert "SHA-256" in box.command("replay", "fork/run.caps", "--verify", code=2)
 
 
+@pytest.mark.long
 def test_a_study_notices_a_changed_file(box):
     (box.path / "a.study.toml").write_text('base = "s.toml"\n')
     box.command("study", "a.study.toml", "--out=study")

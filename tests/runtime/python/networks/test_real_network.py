@@ -151,7 +151,7 @@ def test_link_faults_apply_in_processes(box, fault, copies):
 @pytest.mark.parametrize(
     ("name", "flag"), [("dsgd", "--processes=2"), ("sync_sgd", THREE), ("fedavg", THREE)]
 )
-@pytest.mark.matrix(3)
+@pytest.mark.long
 def test_killed_run_resumes_and_forks_with_the_same_bits(box, name, flag):
     settings = [f"protocol.name={name}", *LONG[name], *SLOW]
     box.train("s", *settings, out="simulated")

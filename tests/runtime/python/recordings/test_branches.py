@@ -192,6 +192,7 @@ def test_a_replaced_recording_is_not_forked(box):
         press("fork --at 5\r", "another run has replaced")
 
 
+@pytest.mark.long
 def test_the_prompt_offers_to_run_from_the_start_and_survives_ctrl_c(box):
     with prompt(box) as press:
         press("goto 20\r", "ms> ")
@@ -215,6 +216,7 @@ def test_exact_mode_names_a_message_that_never_arrives(box):
 
 
 @pytest.mark.parametrize("at", ["1", "50ms"])
+@pytest.mark.matrix(2)
 def test_a_new_crash_is_on_time(sandbox, at):
     """Worker 2 starts after event 1. It has no event during its first gradient, which takes 1 s."""
     (sandbox.path / "slow.toml").write_text(SLOW_WORKER)
@@ -246,6 +248,7 @@ def test_a_new_crash_is_on_time(sandbox, at):
         ("host=[{nodes=[2], latency='1ms'}]", "network.uplink=1Mbit/s"),
     ],
 )
+@pytest.mark.matrix(3)
 def test_entries_inherit_a_forks_change_as_in_a_new_run(sandbox, entry, change):
     (sandbox.path / "slow.toml").write_text(SLOW_WORKER)
     sandbox.train("slow", entry, out="parent")

@@ -44,6 +44,7 @@ def assert_evaluates_as_in_the_run(box, out="out"):
     assert result["loss"] == pytest.approx(float(row["test_loss"]), rel=1e-5)
 
 
+@pytest.mark.long
 def test_no_file_of_a_run_holds_the_frozen_tensors(box):
     box.train("python")
     files = [file for file in (box.path / "out").rglob("*") if file.is_file()]
@@ -61,6 +62,7 @@ def test_no_file_of_a_run_holds_the_frozen_tensors(box):
         assert_close(box.weights("next")[name], tensor.data)
 
 
+@pytest.mark.long
 def test_copies_of_a_large_frozen_part_get_a_note(box):
     (box.path / "default.toml").write_text(BUILT_IN.replace('checkpoint.tensors = "trained"', ""))
     large = "data.height=32", "data.width=32", "model.hidden=[1000]"
@@ -78,6 +80,7 @@ def test_copies_of_a_large_frozen_part_get_a_note(box):
         assert "frozen values" not in check(*large, setting)
 
 
+@pytest.mark.long
 def test_a_built_in_model_omits_what_a_policy_freezes(box):
     box.train("mlp", "checkpoint.tensors=all", out="whole")
     box.train("mlp")
@@ -153,6 +156,7 @@ def test_a_file_may_omit_only_the_frozen_tensors(removed, added, culprit):
         load(given)
 
 
+@pytest.mark.long
 def test_the_best_model_survives_a_resume_from_an_earlier_snapshot(tmp_path):
     def loss(model, x):  # the distance to step 11
         return 0 * model(x).sum() + (model[1].num_batches_tracked - 11).abs()

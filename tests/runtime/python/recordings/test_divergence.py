@@ -238,6 +238,7 @@ def test_break_and_continue(blobs):
     assert answers[-1]["note"] == "the recording ends here"
 
 
+@pytest.mark.long
 def test_report_leads_with_the_first_abnormal_value(blobs):
     value = diverge(blobs, "data.path=huge.npz", "nodes.count=12")
     (blobs.path / "out").rename(blobs.path / "moved")

@@ -108,6 +108,7 @@ def test_commands_use_the_copies_and_say_so(box, command):
     assert len(list(box.path.glob("out/sources/*.py"))) == len(FILES)
 
 
+@pytest.mark.long
 def test_a_fork_needs_neither_the_originals_nor_its_parent(box):
     for name in "code", "common":
         shutil.rmtree(box.path / name)
@@ -129,6 +130,7 @@ def test_one_command_uses_the_code_of_each_run(box):
         assert f"{float(row['test_loss']):.4f}" in output
 
 
+@pytest.mark.long
 def test_node_processes_resume_with_the_copies(sandbox):
     create_project(sandbox)
     sandbox.train("s", flags=["--processes=2"])
@@ -165,6 +167,7 @@ def plant(folder, file, code):
     (folder / "files.txt").write_text("\n".join(os.listdir(folder)))
 
 
+@pytest.mark.long
 def test_copies_run_only_if_the_run_is_trusted(box):
     study = 'base = "s.toml"\nseeds = [1]\nmetric = "mean_test_loss"\n'
     write(box, {**FILES, "a.study.toml": study})

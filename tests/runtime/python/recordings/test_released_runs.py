@@ -90,6 +90,7 @@ def test_a_finished_run_opens_and_forks(sandbox, runs, name):
     assert contents(runs / name) == before
 
 
+@pytest.mark.matrix(2)
 def test_they_have_a_report(sandbox, runs):
     names = "peers", "fork", "federated", "server-stopped"
     output = sandbox.command("report", *(runs / name for name in names), "--out=report.html")

@@ -203,6 +203,7 @@ def test_the_viewer_predicts_each_nodes_own_samples(box):
         assert not targets(0) & targets(1)
 
 
+@pytest.mark.long
 def test_the_report_omits_confusion_matrices_that_are_too_large(box):
     box.train("built_in", "training.steps=1", "data.classes=4000", "report.html=true")
     assert "4 x 4000 x 4000 cells" in (box.path / "out/report.html").read_text()

@@ -81,6 +81,7 @@ def test_no_code_runs_without_trust(recorded, command, code):
     assert code == 0 or "pass --trust" in output
 
 
+@pytest.mark.long
 def test_a_study_does_not_resume_a_foreign_recording(recorded):
     (recorded.path / "built_in.toml").write_text("""
         data = {name = "synthetic", train = 30, test = 10, height = 2, width = 2}
@@ -134,6 +135,7 @@ def test_two_hosts_compute_the_same_weights(recorded, address):
     assert_same_bits(recorded, "hosts")
 
 
+@pytest.mark.long
 def test_a_study_varies_task_options_and_reuses_finished_runs(sandbox):
     (sandbox.path / "base.toml").write_text("""
         nodes.count = 2

@@ -96,6 +96,7 @@ def test_why_sums_up_repeated_causes(box):
     assert len(text(box, "why 259 27").splitlines()) == 1 + 27
 
 
+@pytest.mark.long
 def test_fork_is_short_and_compare_plots(box):
     fork = "fork --at 300ms link.latency=5ms --force --out nearer"
     forked = text(box, fork).splitlines()

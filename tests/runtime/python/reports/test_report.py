@@ -90,6 +90,7 @@ def comparison(runs):
     return report(runs, "out", *exports, "async/run.caps", "--classify=mean")
 
 
+@pytest.mark.long
 def test_a_comparison_says_that_a_fork_differs(copy):
     copy.command("fork", "out", "--at=50ms", "--set=optimizer.lr=0.1", "--out=forked", "--quiet")
     report(copy, "out", "forked", "--out=both.html", "--classify=none")
@@ -152,6 +153,7 @@ def test_report_is_one_self_contained_file(runs, ring):
         assert text in page
 
 
+@pytest.mark.long
 def test_report_is_deterministic_and_belongs_to_the_run(runs, ring, copy):
     manifest = copy.path / "out/files.txt"
     manifest.write_text(manifest.read_text().replace("report.html\n", ""))
@@ -162,6 +164,7 @@ def test_report_is_deterministic_and_belongs_to_the_run(runs, ring, copy):
     assert not (copy.path / "out/report.html").exists()
 
 
+@pytest.mark.long
 def test_report_leaves_other_files_named_like_the_manifest_alone(runs, sandbox):
     shutil.copy(runs.path / "out/run.caps", sandbox.path / "alone.caps")
     own = sandbox.path / "files.txt"
@@ -314,6 +317,7 @@ def test_classification_matches_the_predictions(runs, ring):
     assert report_data(runs, "out", "--classify=none")["analysis"]["models"] == []
 
 
+@pytest.mark.long
 def test_regression_with_a_hostile_name(sandbox):
     name = "<script>alert('&')</script>$x^$\x1b]0;x"
     settings = ["data.name=least_squares", "model.name=least_squares", "optimizer.lr=1e-4"]
@@ -329,6 +333,7 @@ def test_regression_with_a_hostile_name(sandbox):
     assert (sandbox.path / "charts/graph.png").read_bytes().startswith(b"\x89PNG")
 
 
+@pytest.mark.long
 def test_files_are_overwritten_only_with_force(copy):
     (copy.path / "out/report.html").write_text("mine")
     assert copy.command("report", "out", code=2) == (
@@ -350,6 +355,7 @@ def test_invalid_options(sandbox, arguments):
     assert sandbox.command("report", *arguments.split(), code=2).startswith("error: ")
 
 
+@pytest.mark.long
 def test_missing_and_corrupt_runs(copy):
     copy.command("report", "nowhere", code=3)
     (copy.path / "empty").mkdir()
@@ -406,6 +412,7 @@ def test_outputs_agree_on_the_roles(sandbox):
     assert folders == {name.replace(" ", "-") for name in names}
 
 
+@pytest.mark.long
 def test_run_without_metrics(copy):
     header = read(copy, "out/metrics.csv").splitlines(keepends=True)[0]
     # A run that is killed during a write leaves a partial line.
@@ -422,6 +429,7 @@ def test_run_without_metrics(copy):
     assert "Graph: ring of 3 nodes" in texts(page)
 
 
+@pytest.mark.long
 def test_interrupted_run_whose_dataset_is_missing(sandbox):
     (sandbox.path / "small.toml").write_text(SCENARIO)
     log = sandbox.path / "out/log.txt"
@@ -504,6 +512,7 @@ def test_compare_tabulates_runs(runs):
         caps.compare([runs.path / "out", runs.path / "async"])
 
 
+@pytest.mark.long
 def test_compare_runs_scenarios(runs, tmp_path):
     overrides = {"seed": 9, "training.epochs": 1}
     table = caps.compare(runs.path / "small.toml", overrides=overrides, seeds=2, out=tmp_path / "c")

@@ -106,6 +106,7 @@ def test_json_and_more_seeds(finished):
     assert cell["published"] == {"values": [5], "diverged": 0}
 
 
+@pytest.mark.long
 def test_completed_runs_are_reused_unless_corrupt_or_of_another_scenario(finished):
     weights = (CELLS / "small/2-epochs/seed-3/2.safetensors").read_bytes()
     changed = summary("small/1-epoch/seed-3") | {"steps": 7}
@@ -121,6 +122,7 @@ def test_completed_runs_are_reused_unless_corrupt_or_of_another_scenario(finishe
     assert results.runs["status"].tolist() == ["completed"] + ["pending"] * 3
 
 
+@pytest.mark.long
 def test_a_run_that_stopped_at_its_target_is_reused(finished):
     command = (
         *COMMAND,
@@ -252,6 +254,7 @@ def test_every_number_in_a_summary_can_be_a_metric(finished):
     assert {key for key in numbers if not metric_of_field(key)} - set(RUN_FIELDS) == {"error"}
 
 
+@pytest.mark.long
 def test_compare_prints_the_table_of_the_equivalent_study(empty):
     Path("other.toml").write_text('include = "base.toml"\nname = "other"\noptimizer.lr = 0.1')
     Path("a.study.toml").write_text("""
@@ -268,6 +271,7 @@ def test_compare_prints_the_table_of_the_equivalent_study(empty):
     assert tables[0] == tables[1] and any(line.startswith("other") for line in tables[0])
 
 
+@pytest.mark.long
 def test_compare_names_the_varied_keys(empty):
     varied = "--vary=protocol.name=dsgd", "--vary=optimizer.lr=0.1"
     (cell,) = json.loads(empty.command("compare", "base.toml", *varied, "--json"))["cells"]
@@ -275,6 +279,7 @@ def test_compare_names_the_varied_keys(empty):
     assert "error: --vary lr=1: " in empty.command("compare", "base.toml", "--vary=lr=1", code=2)
 
 
+@pytest.mark.long
 def test_compare_tells_apart_scenarios_of_the_same_name(empty):
     cells = json.loads(empty.command("compare", "base.toml", "base.toml", "--json"))["cells"]
     assert [cell["method"] for cell in cells] == ["base", "base-2"]
@@ -413,6 +418,7 @@ def write_weight_task():
     Path("start.txt").write_text("0")
 
 
+@pytest.mark.long
 def test_each_cell_is_tuned_on_validation_data_and_then_runs_with_all_seeds(empty):
     write_weight_task()
     methods = {"plain": {}, "halved": {"optimizer.lr_scale": 0.5, "tune": {"optimizer.lr": [1, 2]}}}
@@ -450,6 +456,7 @@ def test_a_search_can_cross_validate(empty):
     assert "folds = 2" not in results.best["study", ""].read_text()
 
 
+@pytest.mark.long
 def test_a_file_that_a_task_reads_repeats_only_its_runs(empty):
     write_weight_task()
     Path("other.txt").write_text("0")
@@ -463,6 +470,7 @@ def test_a_file_that_a_task_reads_repeats_only_its_runs(empty):
     assert repeated_by(run) == ["b/seed-1"]
 
 
+@pytest.mark.long
 def test_a_variable_that_a_task_reads_repeats_only_its_runs(empty, monkeypatch):
     write_weight_task()
     Path("scaled.py").write_text(f"import os\nos.getenv('SCALE')\n{WEIGHT_TASK}")
@@ -485,6 +493,7 @@ def study_with_prologue(code):
     return lambda: study(WEIGHT_BASE, methods=methods)
 
 
+@pytest.mark.long
 def test_a_new_file_repeats_the_runs_that_looked_for_it(empty):
     run = study_with_prologue("""
 import contextlib, glob, importlib.metadata, os
@@ -502,6 +511,7 @@ with contextlib.suppress(FileNotFoundError):
         assert repeated_by(run) == ["b/seed-1"], file
 
 
+@pytest.mark.long
 def test_another_current_directory_repeats_the_runs_of_python_code(empty, monkeypatch):
     write_weight_task()
     base, out = WEIGHT_BASE | {"task.python": f"{empty.path}/weight.py:make_task"}, empty.path / "a"
@@ -512,6 +522,7 @@ def test_another_current_directory_repeats_the_runs_of_python_code(empty, monkey
     assert not study(base, out=out).table.equals(before)
 
 
+@pytest.mark.long
 def test_a_changed_package_repeats_the_runs_that_imported_it(empty):
     def install(name, version, code):
         site = Path("site-packages")
@@ -535,6 +546,7 @@ def test_a_changed_package_repeats_the_runs_that_imported_it(empty):
     assert repeated_by(run) == ["b/seed-1"]
 
 
+@pytest.mark.long
 def test_declared_inputs_repeat_their_runs(empty):
     def run():
         study(methods={"a": {}, "b": {"inputs": ["data"]}}, out="data/out")
@@ -568,6 +580,7 @@ def test_changed_data_repeats_its_runs(empty):
     assert repeated_by(run) == ["b/seed-1"]
 
 
+@pytest.mark.long
 def test_a_rebuilt_plugin_repeats_only_its_runs(empty):
     shutil.copy(os.environ["CAPS_RELAY_SGD"], "plugin.so")
     ours = {"plugins.load": ["plugin.so"], "protocol.name": "relay_sgd"}
@@ -612,6 +625,7 @@ def test_a_killed_trial_is_repeated(empty, kill_first_trial):
 
 
 @pytest.mark.filterwarnings("ignore:.*(value tried|not tuned)")
+@pytest.mark.long
 def test_a_trial_that_stays_killed_decides_no_search(empty, kill_first_trial, monkeypatch):
     monkeypatch.setattr(execution, "_LOSSES_MAX", 1)
     tune = {"optimizer.lr": [1e-4, 1e-9]}

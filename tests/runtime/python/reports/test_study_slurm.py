@@ -59,6 +59,7 @@ def killed_once(monkeypatch):
     monkeypatch.setenv("CAPS_TEST_NO_FORK", "1")  # so that the signal reaches the trial itself
 
 
+@pytest.mark.long
 def test_a_killed_trial_is_repeated(killed_once, capsys):
     results = caps.study(STUDY, slurm=True)
     output = capsys.readouterr().out

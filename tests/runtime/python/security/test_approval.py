@@ -64,6 +64,7 @@ def test_a_budget_needs_a_scenario(pair):
     ],
     ids=["public", "server", "sizes", "schema", "overflow", "module"],
 )
+@pytest.mark.matrix(3)
 def test_join_refuses_an_unfit_scenario_at_once(pair, text, error):
     pair.write("s.toml", text)
     pair.write("host/reader.py", READER)
@@ -72,6 +73,7 @@ def test_join_refuses_an_unfit_scenario_at_once(pair, text, error):
     )
 
 
+@pytest.mark.long
 def test_only_the_owner_sees_the_values_that_differ(pair):
     pair.write("head/times", "0.01\n")
     with pair.serve(*BUDGET):
@@ -88,7 +90,7 @@ def test_only_the_owner_sees_the_values_that_differ(pair):
     assert "[8, 8]" not in output
 
 
-@pytest.mark.matrix(2)
+@pytest.mark.long
 @pytest.mark.parametrize("is_declared", [False, True])
 def test_the_head_cannot_choose_the_schema(pair, is_declared):
     pair.write("host/own.toml", PRIVATE)
@@ -132,7 +134,7 @@ def test_the_keys_in_a_refusal_do_not_depend_on_files(pair):
     assert "SHA-256 of model.init_from" in pair.log
 
 
-@pytest.mark.matrix(3)
+@pytest.mark.long
 @pytest.mark.parametrize("name", ["notes/deep/a", "notes/new", "times", "reader.py"])
 def test_a_file_must_not_change_after_its_approval(pair, name):
     files = {"reader.py": READER, "notes/deep/a": "", "times": "0.01\n"}
@@ -152,6 +154,7 @@ def test_a_file_must_not_change_after_its_approval(pair, name):
     pair.assert_secret_stays_on_host(output)
 
 
+@pytest.mark.long
 def test_the_imports_and_options_of_a_task_are_pinned(pair):
     write_on_both(pair, "own.py", TASK)
     write_on_both(pair, "helper/__init__.py", "")

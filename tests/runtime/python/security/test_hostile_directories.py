@@ -271,6 +271,7 @@ def test_every_command_has_a_case(victim):
         ("study", ["runs/s/t/seed-1/inputs.json"], "file link"),
     ],
 )
+@pytest.mark.matrix(3)
 def test_links_at_output_names_are_replaced(victim, key, names, kind):
     code, output = victim.attack(CASES[key], names, kind)
     assert code == 0, output
@@ -298,6 +299,7 @@ def test_links_at_output_names_are_replaced(victim, key, names, kind):
         ("merge", "part-0.caps-wal", "hard link"),
     ],
 )
+@pytest.mark.matrix(2)
 def test_an_entry_that_cannot_be_replaced_is_named(victim, key, name, kind):
     code, output = victim.attack(CASES[key], [name], kind)
     assert code == 2, output
@@ -312,6 +314,7 @@ def test_an_entry_that_cannot_be_replaced_is_named(victim, key, name, kind):
         ("evaluate", "0.safetensors"),
     ],
 )
+@pytest.mark.long
 def test_a_fifo_does_not_block(victim, key, name):
     assert victim.attack(CASES[key], [name], "FIFO")[0] == 3
 
@@ -376,6 +379,7 @@ def test_a_manifest_cannot_name_other_directories(victim, key):
     assert code == 0, output
 
 
+@pytest.mark.long
 def test_names_in_a_study_stay_in_its_directory(victim):
     victim.reset("empty")
     tables = 'methods.".." = {}\nsettings.".." = {}\n'

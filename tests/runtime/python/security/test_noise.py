@@ -84,6 +84,7 @@ def test_the_attack_reads_all_codes_from_noise_without_a_grid():
 
 
 @pytest.mark.parametrize("mode", MODES)
+@pytest.mark.matrix(3)
 def test_inverting_the_sampler_reveals_no_code(noised_sum, mode):
     """Epsilon is below 0.1, which limits the ratio of the two rates for any attack."""
     true_rate, false_rate = attack(noised_sum(mode, 100), 100)

@@ -157,6 +157,7 @@ def test_only_the_approved_scenario_runs(pair):
     pair.train(allow=allow, code=0)
 
 
+@pytest.mark.long
 def test_a_traceback_during_training_stays_on_the_host(pair):
     code = pair.write("reader.py", PROTOCOL)
     pair.write("head/note", "")

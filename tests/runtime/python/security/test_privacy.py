@@ -547,7 +547,7 @@ def clinic(tmp_path):
         yield Clinic(tmp_path, address)
 
 
-@pytest.mark.matrix(2)
+@pytest.mark.long
 @pytest.mark.parametrize("level", [["privacy.level=sample"], CLIENTS])
 def test_a_head_reconstructs_a_row_only_without_privacy(clinic, level):
     assert clinic.reconstruct() > 0.999

@@ -193,6 +193,7 @@ def test_a_host_without_allow_read_serves_only_standard_data(silos):
 
 
 @pytest.mark.parametrize(("rate", "code"), [("100", 0), ("1e39", 4)])
+@pytest.mark.matrix(2)
 def test_a_diverged_run_is_reported_without_the_data_of_its_nodes(everything, rate, code):
     everything.train("files", f"optimizer.lr={rate}", code=code)
     (everything.path / "train-1.csv").unlink()

@@ -55,6 +55,7 @@ def reported(lab):  # noqa: F811
     ],
     ids=["server", "server in processes", "clients", "elastic clients"],
 )
+@pytest.mark.matrix(3)
 def test_resume_continues_from_the_noised_state_of_the_server(lab, settings, flags):  # noqa: F811
     settings = [*settings, *FEDERATED, *SLOW]
     stop_after(lab, 3, *new_run(*settings), *flags)
@@ -87,6 +88,7 @@ def test_a_lost_process_ends_the_run_if_the_server_adds_the_noise(lab):  # noqa:
     assert "has lost client" in output
 
 
+@pytest.mark.long
 def test_resume_continues_a_protocol_in_python(lab):  # noqa: F811
     protocol = "protocol={python='capable.py:Private', local_steps=1}"
     settings = ["privacy.level=client", protocol, f"training.rounds={ROUNDS}", *SLOW]
@@ -178,6 +180,7 @@ def test_no_sample_is_stored_during_the_run_either(home):
     caps.run("notepad.toml", make_task(), settings, callbacks=checks, out="out", threads=1)
 
 
+@pytest.mark.long
 def test_a_private_study_stores_no_sample_and_reuses_its_runs(home):
     base = {"nodes.count": 2, "training.steps": 2}
     study = {"base": base, "seeds": [1], "methods": {"private": {"privacy": PRIVATE}}}

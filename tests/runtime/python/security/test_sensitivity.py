@@ -67,7 +67,7 @@ def test_a_row_that_overflows_in_a_task_counts_as_zero(sandbox, train, setting):
     assert influence(sandbox) == pytest.approx(1, abs=1e-3)
 
 
-@pytest.mark.matrix(2)
+@pytest.mark.matrix(5)
 @pytest.mark.parametrize("reaction", ["raise", "exit", "skip"])
 def test_on_the_real_clock_an_exception_counts_as_zero(sandbox, train, reaction):
     train(TASK)

@@ -204,6 +204,7 @@ def tune(base, **keys):
 
 
 @pytest.mark.parametrize(("name", "length"), [("actors", "rounds"), ("vertical", "steps")])
+@pytest.mark.long
 def test_a_task_without_whole_training_samples_is_tuned(box, monkeypatch, name, length):
     shutil.copytree(EXAMPLES, box.path / "examples")
     monkeypatch.chdir(box.path)

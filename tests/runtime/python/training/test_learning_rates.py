@@ -95,6 +95,7 @@ def test_every_step_has_the_rate_of_its_time(box, initial, name):
 
 
 @pytest.mark.parametrize("name", ["neighbors", "ring", "server", "fedavg"])
+@pytest.mark.matrix(3)
 def test_the_steps_of_an_executor_have_the_rate_of_their_time(box, name):
     found = train(box, "task", *ROUNDS[name], *WARM_UP)
     left = math.prod(1 - warm_cosine(step) for step in range(400))
@@ -228,6 +229,7 @@ def test_a_held_gradient_keeps_its_size(box, protocol, node, settings):
         ("name='fedavg', local_steps=1", SERVER, "rounds"),
     ],
 )
+@pytest.mark.matrix(3)
 def test_a_held_pseudo_gradient_follows_only_the_outer_rate(box, protocol, node, length):
     inner = [0.5, 0.1, 0.3] * 4
     options = f"task.options={{inner={inner}, outer={CHANGING}}}", f"training.{length}=12"
@@ -248,6 +250,7 @@ def test_a_held_change_of_the_parameters_ignores_the_inner_rate(box, protocol):
 
 @pytest.mark.parametrize("compressor", ["'powersgd', rank=1", "'quantize4'", "'sign'"])
 @pytest.mark.parametrize("protocol, node", [("sync_sgd", SERVER), ("allreduce_sgd", 0)])
+@pytest.mark.matrix(3)
 def test_the_whole_update_arrives_after_the_rate_has_fallen(box, protocol, node, compressor):
     rates = [0, 0, 1, 1, 0, 1] + [1e-4] * 194
     options = f"task.options={{linear=true, inner={rates}}}", "training.steps=200"

@@ -78,6 +78,7 @@ def test_extended_run_equals_longer_run(program, tmp_path, protocol):
     assert difference["second"] is None
 
 
+@pytest.mark.long
 def test_successive_halving_counts_steps(program, tmp_path):
     (tmp_path / "a.study.toml").write_text("""
         base = "s.toml"

@@ -346,6 +346,7 @@ def test_a_schedule_that_depends_on_the_length_cannot_be_extended(sandbox, sched
     assert "depends on the length" in sandbox.command("resume", "out", "--trust", longer, code=2)
 
 
+@pytest.mark.long
 def test_the_scheduler_of_an_extended_fork_continues(sandbox):
     """The fork only adds latency, which does not change the weights of a synchronous run."""
     settings = (

@@ -42,6 +42,7 @@ def wait_until(condition, process):
 
 
 @pytest.mark.peak_memory
+@pytest.mark.long
 def test_memory_is_flat_over_500_rounds(sandbox):
     short = train(sandbox, "training.rounds=50", out="short")
     full = train(sandbox)
@@ -99,6 +100,7 @@ def task():
 """
 
 
+@pytest.mark.long
 def test_waiting_for_an_evaluation_causes_no_timeouts(sandbox):
     """The straggler's neighbors wait for its message when the evaluator stops all nodes."""
     (sandbox.path / "sleepy.py").write_text(SLEEPY_TASK)

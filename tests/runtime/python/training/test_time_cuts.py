@@ -161,6 +161,7 @@ def test_early_stopping_counts_intervals(sandbox, protocol):
 
 @pytest.mark.parametrize("processes", [1, 2])
 @pytest.mark.parametrize("protocol", ["dsgd", "async_sgd"])
+@pytest.mark.matrix(3)
 def test_the_real_clock(sandbox, protocol, processes):
     """A busy machine may delay or skip a cut, but the last one is always taken."""
     settings = f"protocol.name={protocol}", "compute.delay=50ms"
@@ -202,6 +203,7 @@ def test_an_unchanged_model_costs_no_patience(sandbox):
 
 
 @pytest.mark.parametrize("protocol", ["dsgd", "sync_sgd", "fedavg"])
+@pytest.mark.matrix(3)
 def test_a_spent_privacy_budget_does_not_wait_for_the_interval(sandbox, protocol):
     privacy = "privacy={level='sample', noise_multiplier=1, max_epsilon=8}"
     sandbox.train("protocols", f"protocol.name={protocol}", "training.duration=100s", privacy)
