@@ -15,11 +15,11 @@ namespace {
 /// Returns `text` itself if it is not UTF-8.
 std::string normalized(std::string_view text, int options) {
   utf8proc_uint8_t* bytes = nullptr;
-  auto size = utf8proc_map(
-    reinterpret_cast<const utf8proc_uint8_t*>(text.data()), std::ssize(text),
-    &bytes,
-    static_cast<utf8proc_option_t>(UTF8PROC_STABLE | UTF8PROC_COMPOSE
-                                   | options));
+  auto size
+    = utf8proc_map(reinterpret_cast<const utf8proc_uint8_t*>(text.data()),
+                   std::ssize(text), &bytes,
+                   static_cast<utf8proc_option_t>(
+                     UTF8PROC_STABLE | UTF8PROC_COMPOSE | options));
   std::unique_ptr<utf8proc_uint8_t, decltype(&std::free)> owner{bytes,
                                                                 std::free};
   return size < 0 ? std::string{text} : std::string(bytes, bytes + size);
@@ -61,7 +61,8 @@ std::string to_nfc(std::string_view text) {
 }
 
 std::string case_folded(std::string_view text) {
-  return normalized(text, UTF8PROC_COMPAT | UTF8PROC_CASEFOLD | UTF8PROC_IGNORE);
+  return normalized(text,
+                    UTF8PROC_COMPAT | UTF8PROC_CASEFOLD | UTF8PROC_IGNORE);
 }
 
 } // namespace caps

@@ -152,10 +152,10 @@ int64_t work_totals::used_steps(const node_work& node) const {
                                   : node.steps;
   // A worker pushes its steps at the end of a round, or of its budget.
   auto unfinished = node.unfinished_steps;
-  if (const auto& protocol = *plan_.training.protocol;
-      !plan_.training.servers.empty() && protocol.timing().fragments == 1
-      && plan_.training.times.has_duration())
-    unfinished = node.evaluated_step % protocol.local_steps();
+  if (const auto& training = plan_.training;
+      !training.servers.empty() && training.times.has_duration()
+      && training.protocol->timing().fragments == 1)
+    unfinished = node.evaluated_step % plan_.facts.outline.local_steps;
   return std::max<int64_t>(0, steps - node.late_steps - unfinished);
 }
 

@@ -91,8 +91,9 @@ caps_pytest_folder(training
 caps_pytest_folder(executors
   data_order fork_server intra_op_threads late_changes local_steps old_kernel optimizer_state overlap
   shared_vectors task_failures wire executor accelerators)
-set_property(TEST python.compressor_defaults python.feature_pairs python.generated
-  python.launch_idioms python.objective APPEND PROPERTY LABELS long)
+set_property(TEST python.caps_study python.compressor_defaults python.feature_pairs
+  python.generated python.launch_idioms python.objective python.transport
+  APPEND PROPERTY LABELS long)
 caps_test_timeout(python.compressor_defaults 2400)
 caps_test_timeout(python.objective 2400)
 caps_test_timeout(python.recovery 1800)

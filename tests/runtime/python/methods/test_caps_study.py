@@ -11,7 +11,6 @@ import pytest
 STUDY = Path(__file__).resolve().parents[4] / "scenarios/studies/caps/study.py"
 
 
-@pytest.mark.long
 def test_caps_skips_the_unused_rows_of_an_embedding(tmp_path):
     words = ["a" * i + "b" * j for i in range(1, 41) for j in range(50)]
     text = tmp_path / "text.txt"

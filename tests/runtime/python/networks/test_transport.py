@@ -75,7 +75,6 @@ def check_peak(box, command, hosts=lambda run: [process_tree(run)]):
     assert summary(box)["peak_memory_bytes"] == pytest.approx(max(measured), rel=0.2)
 
 
-@pytest.mark.long
 def test_peak_counts_forked_processes_but_their_data_once(box):
     check_peak(box, arguments("--processes=2", *SLOW, LARGE_DATA, "model.hidden=[20000]"))
 
@@ -96,7 +95,6 @@ def test_peak_counts_other_hosts(box):
         )
 
 
-@pytest.mark.long
 def test_local_receivers_share_one_copy(box):
     def shared_bytes():
         files = [
@@ -126,7 +124,6 @@ def tcp_bytes_received(root):
 
 
 @needs_debian_package("iproute2", shutil.which("ss"))
-@pytest.mark.long
 def test_tensor_crosses_to_a_host_once(box):
     command = arguments(HOSTS, FULL, *SLOW)
     with second_host(box, [1, 2, 3]) as agent, running(box, *command) as run:
