@@ -214,7 +214,7 @@ def node_lines(
         lines.append(line(run.nodes, run.node_name(run.nodes), color=_ROLE_COLORS["server"]))
     if len(nodes) > _DRAWN_NODES_MAX:
         # The training metrics of a federated server are already its clients' mean.
-        if mean.band is None or np.array_equal(*np.array(mean.band, float), equal_nan=True):
+        if mean.band is None or not np.any(np.diff(np.array(mean.band, float), axis=0) > 0):
             return [bold, *lines]
         name = f"{bold.name} (shaded: min to max)"
         return [replace(bold, name=name, band=mean.band), *lines]
