@@ -16,11 +16,13 @@ class DecoupledDiLoCo(caps.Protocol):
     group = "servers"
     workers_update = elastic_membership = True
     needs_whole_tensors = False
+    non_iid_bias = "radial-directional averaging is no mean; set protocol.radial = false"
     compressed_messages = ("reply",)
     field_sizes = {"delta": "proportional", "merged": "proportional"}
     fragment_count = caps.option(8, "fragments, which are merged in turn", min=1, max=10**4)
     quorum = caps.option(1, "learners that a merge waits for", min=1, max=10**6)
     grace = caps.option(0.01, "seconds that it then waits for the others", min=0, max=10**6)
+    radial = caps.option(True, "average the norms and directions separately")
     server_state = {"outer": caps.Optimizer(0.7, 0.9, nesterov=True), "steps": caps.State(0)}
 
     @property
@@ -72,7 +74,9 @@ class DecoupledDiLoCo(caps.Protocol):
         deltas = torch.stack([reply["delta"] for reply in replies])
         shares = deltas.new_tensor([reply["samples"] ** 2 / reply["steps"] for reply in replies])
         shares /= shares.sum()
-        mean = (shares @ deltas.norm(dim=1)) * normalize(shares @ normalize(deltas), dim=0)
+        mean = shares @ deltas
+        if self.radial:
+            mean = (shares @ deltas.norm(dim=1)) * normalize(shares @ normalize(deltas), dim=0)
         index = node.step % self.fragment_count
         part = node.fragments[index]
         node.weights[part] = node.state["outer"].step(node.weights[part], mean, fragment=index)

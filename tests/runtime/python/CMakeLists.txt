@@ -135,6 +135,7 @@ caps_python_test(conformance_diloco REQUIRES python.venv LABELS long COMMAND
   --out ${CMAKE_CURRENT_BINARY_DIR}/conformance/diloco)
 caps_python_test(conformance_decoupled_diloco REQUIRES python.venv LABELS long COMMAND
   ${program} test-protocol ${examples}/decoupled_diloco.py:DecoupledDiLoCo --timeout 900 --force
+  --set protocol.radial=false # only the plain mean reaches the minimizer
   --out ${CMAKE_CURRENT_BINARY_DIR}/conformance/decoupled_diloco)
 foreach(class DSGD FedProx)
   string(TOLOWER ${class} name)
