@@ -30,7 +30,7 @@ const browser = await launch();
 for (const [name, runs, link, colorScheme, key] of [
   ["hierarchy", [hierarchy], "#event=1380&node=20", "light", ""],
   ["ring3", [fork], "#event=1815&node=1", "light", ""],
-  ["population", [phones], "#event=9000&from=0&to=1", "light", ""],
+  ["population", [phones], "#event=9000", "light", ""],
   ["async", [servers], "#event=300&metric=loss&metric=staleness", "dark", "w"],
 ]) {
   const server = await view(runs);
@@ -47,6 +47,7 @@ for (const [name, runs, link, colorScheme, key] of [
   await page.waitForSelector('aside :text("event ")');
   if (key) await page.keyboard.press(key);
   if (key) await page.waitForSelector(".chain .row");
+  else if (name === "population") await page.waitForSelector(".failures li");
   else await page.waitForSelector("td.number");
   await page.waitForLoadState("networkidle");
   await page.screenshot({ path: `${folder}/${name}.png` });
