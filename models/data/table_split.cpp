@@ -191,7 +191,7 @@ void table_split::detect_decimal_commas() {
     numeric.push_back(label_);
   has_decimal_commas_
     = options_.decimal == "," || table_.has_decimal_commas(numeric);
-  // Whoever names the delimiter also names a decimal comma.
+  // If data.delimiter is set, points are decimal unless data.decimal is ",".
   if (has_decimal_commas_ || options_.delimiter != ",")
     return;
   if (auto cell = table_.find_ambiguous_point(numeric))

@@ -145,10 +145,10 @@ class ResultTable:
         """Return an entry such as "81.2 ± 1.4, 1 NC". The first column counts the other runs."""
         values = result.values(measure.field)
         text, counts = measure.text(values), {}
-        if measure.field in TARGET_FIELDS and len(values) < result.completed:
-            text = f"{text} ({len(values)}/{result.completed})" if values else "never"
-        elif 0 < len(values) < result.completed:
+        if 0 < len(values) < result.completed:
             text = f"{text} ({len(values)}/{result.completed})"
+        elif measure.field in TARGET_FIELDS and len(values) < result.completed:
+            text = "never"
         if measure is self.measures[0]:
             if result.has_no_candidate:
                 return "NC"
