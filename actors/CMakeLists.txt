@@ -8,6 +8,7 @@ caps_sources(actors GROUP core
   protocols/core/channel_timers.cpp
   protocols/core/codec.cpp
   protocols/core/collective_id.cpp
+  protocols/core/common_results.cpp
   protocols/core/compressed_payload.cpp
   protocols/core/continuation.cpp
   protocols/core/field_types.cpp

@@ -14,6 +14,7 @@
 
 namespace caps {
 
+class common_results;
 struct ring_path;
 
 /// Determines which edges carry a message after each local step. An undirected
@@ -116,6 +117,8 @@ struct exchange_plan {
   /// The links of that ring, if a simulation is to compute the times of its
   /// messages instead of sending them; otherwise null. See `condensed_ring`.
   std::shared_ptr<const ring_path> condensed_ring{};
+  /// Null unless the run is a simulation.
+  std::shared_ptr<caps::common_results> common_results{};
   /// Mean number of out-neighbors with all nodes present. It does not change
   /// when nodes leave or join.
   double mean_degree = 0;

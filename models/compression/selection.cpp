@@ -272,8 +272,13 @@ selection largest_on_device(const at::Tensor& input, int64_t count) {
                                                                  : at::kLong);
   auto least = std::get<0>(keys.topk(count, 0, true, /*sorted=*/false)).min();
   auto places = keys.ge(least).nonzero().view(-1);
-  auto result = largest_elements(input.index_select(0, places).cpu(), count);
+  auto values = input.index_select(0, places).cpu();
   auto candidates = places.to(at::kInt).cpu();
+  if (candidates.numel() == count)
+    return {pack_indices({candidates.const_data_ptr<int32_t>(),
+                          static_cast<size_t>(count)}),
+            values};
+  auto result = largest_elements(values, count);
   auto indices = unpack_indices(result.indices, count, candidates.numel());
   for (const auto* place = candidates.data_ptr<int32_t>(); auto& i : indices)
     i = place[i];

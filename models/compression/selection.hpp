@@ -30,8 +30,8 @@ struct selection {
 ///
 /// A strided sample yields a threshold, and one vectorized pass collects the
 /// candidates above it, slightly more than `count`. The pass repeats with a
-/// lower threshold if there are too few. A tensor on another device is
-/// first copied to the host.
+/// lower threshold if there are too few. Another device than the CPU finds the
+/// candidates itself.
 /// @param input 1-D float or double tensor of at most `selection_numel_max`
 ///   elements
 /// @throws error if `input` is invalid or `count` is outside [0, input.numel()]

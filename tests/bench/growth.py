@@ -103,6 +103,7 @@ class Case:
 
 NETWORK = "network={latency='5ms', uplink='100Mbit/s'}"
 LINKS = "link={latency='5ms', bandwidth='100Mbit/s'}"
+MLP = "model={name='mlp', hidden=[320]}"  # 100,000 parameters
 DILOCO = f"{ROOT}/scenarios/examples/protocols/diloco.py:DiLoCo"
 COMPRESSORS = "top_k", "random_k", "half", "quantize8", "quantize4", "sign", "powersgd", "caps"
 COMMANDS = {
@@ -130,7 +131,9 @@ CASES = {
     "ring-elastic": Case(protocol("allreduce_sgd", 5, "membership.elastic=true"), 8),
     "ring-quantize8": Case(protocol("allreduce_sgd", 5, "protocol.compressor=quantize8"), 8),
     "butterfly": Case(protocol("allreduce_sgd", 5, "protocol.collective=butterfly"), 8),
-    "demo": Case(protocol("demo", 5), 8),
+    "ring-top_k": Case(protocol("allreduce_sgd", 5, "protocol.compressor=top_k", MLP), 8),
+    "ring-median": Case(protocol("allreduce_sgd", 5, "protocol.aggregation=median", MLP), 8),
+    "demo": Case(protocol("demo", 5, MLP), 8),
     **{name: Case(partial(compressor, name), 100_000, "parameters") for name in COMPRESSORS},
     **{name: Case(partial(command, line), smallest=2) for name, line in COMMANDS.items()},
     "python-task": Case(partial(python, "dsgd"), smallest=2),
@@ -155,7 +158,8 @@ def main(executable: str = "--help", *names: str) -> None:
         )
         for name in names or CASES:
             case = CASES[name]
-            fixed = case.seconds(case.smallest) if case.smallest else start
+            # The first call may fill caches.
+            fixed = min(case.seconds(case.smallest) for _ in range(2)) if case.smallest else start
             usual, large = (case.seconds(size) - fixed for size in (case.usual, 10 * case.usual))
             factor = f"{large / usual:.0f}" if usual >= 0.1 else ""  # less is mostly noise
             size = f"{case.usual:,} {case.unit}"

@@ -61,6 +61,18 @@ def test_no_vector_reaches_the_host_between_snapshots(name):
     command("replay", "long", "--verify", PLUGIN)
 
 
+@pytest.mark.parametrize("protocol", ["name='allreduce_sgd', compressor='top_k'", "name='demo'"])
+def test_gathered_messages_are_decoded_once_for_all_nodes(protocol):
+    def copies_per_gradient(nodes):
+        short, long = (
+            train(f"{nodes}-{steps}", f"{{{protocol}}}", steps, f"--set=nodes.count={nodes}")
+            for steps in (2, 4)
+        )
+        return (long["up"] + long["down"] - short["up"] - short["down"]) / (2 * nodes)
+
+    assert copies_per_gradient(6) == pytest.approx(copies_per_gradient(3), abs=1)
+
+
 def test_messages_that_crossed_processes_replay_on_the_device():
     """A ring forwards what it receives. That is in host memory here, but not in the replay."""
     train("out", PROTOCOLS["all_reduce"], 2, "--processes=2")

@@ -4,25 +4,27 @@
 
 #include "actors/protocols/presets/sparse_updates.hpp"
 
+#include "actors/protocols/core/common_results.hpp"
 #include "models/compression/sparse_mean.hpp"
+#include "models/tensor/memory_traffic.hpp"
 #include "models/tensor/state_values.hpp"
 
 #include <fmt/format.h>
 
-#include "models/tensor/memory_traffic.hpp"
 #include <algorithm>
+#include <array>
 #include <cmath>
 
 namespace caps {
 
-sparse_updates::sparse_updates(parameter_vector& parameters,
+sparse_updates::sparse_updates(node_context& node,
                                const sparse_update_options& options,
                                aggregation_rule rule)
-  : error_decay_(options.error_decay), rule_(std::move(rule)),
-    compressor_(parameters.layout(), options.compression,
-                parameters.weights().read().options()),
-    error_(parameters.layout().numel(), parameters.weights().read().options()) {
-}
+  : node_(node), error_decay_(options.error_decay), rule_(std::move(rule)),
+    compressor_(node.parameters().layout(), options.compression,
+                node.parameters().weights().read().options()),
+    error_(node.parameters().layout().numel(),
+           node.parameters().weights().read().options()) {}
 
 sparse_message sparse_updates::compress(const at::Tensor& update,
                                         double factor) {
@@ -37,9 +39,11 @@ sparse_message sparse_updates::compress(const at::Tensor& update,
   // error is fed back too.
   auto sent = compressor_.unpack(packed);
   unsent.sub_(compressor_.from_chunks(sparse_mean({&sent, 1}, unsent.numel())));
-  sparse_message result{packed.indices, packed.values};
+  // Otherwise each receiver would copy them to the device.
+  auto device = unsent.device();
+  sparse_message result{packed.indices.to(device), packed.values.to(device)};
   if (packed.levels.defined())
-    result.levels = packed.levels;
+    result.levels = packed.levels.to(device);
   return result;
 }
 
@@ -47,6 +51,16 @@ at::Tensor sparse_updates::mean(
   const std::vector<incoming<sparse_message>>& messages) const {
   // Charge the simulated host for writing the mean, which has the error's size.
   count_passes(1, error_.read());
+  std::vector<at::Tensor> inputs;
+  for (const auto& received : messages)
+    inputs.append_range(std::array{received->indices, received->values,
+                                   received->levels.value_or(at::Tensor{})});
+  return common_results::of(node_, messages.size(), std::move(inputs),
+                            [&] { return decode(messages); });
+}
+
+at::Tensor sparse_updates::decode(
+  const std::vector<incoming<sparse_message>>& messages) const {
   std::vector<kept_elements> updates;
   for (const auto& received : messages) {
     try {

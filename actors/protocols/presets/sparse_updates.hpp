@@ -42,8 +42,9 @@ CAPS_MESSAGE(sparse_message, indices, values, levels)
 /// that has not been sent yet.
 class sparse_updates {
 public:
-  sparse_updates(parameter_vector& parameters,
-                 const sparse_update_options& options, aggregation_rule rule);
+  /// @param node must outlive this object
+  sparse_updates(node_context& node, const sparse_update_options& options,
+                 aggregation_rule rule);
 
   /// Returns the message C(e) for e <- error_decay e + factor update, and keeps
   /// e - C(e).
@@ -59,6 +60,10 @@ public:
   void visit_state(state_visitor& visitor);
 
 private:
+  at::Tensor
+  decode(const std::vector<incoming<sparse_message>>& messages) const;
+
+  const node_context& node_;
   double error_decay_;
   aggregation_rule rule_;
   chunked_top_k compressor_;

@@ -28,7 +28,7 @@ public:
   demo_peer(node_context& node, const ring_options& ring,
             const sparse_update_options& options)
     : role(node, "demo"), ring_(*this, ring),
-      momentum_(node.parameters(), options, ring.aggregation) {
+      momentum_(node, options, ring.aggregation) {
     declare<&demo_peer::share, &demo_peer::update>();
     // The momentum differs between nodes, so a joining node starts from zero.
     state("momentum", momentum_, never_copied);

@@ -31,8 +31,7 @@ public:
                   const sparse_update_options& options, int64_t local_steps,
                   double outer_lr)
     : role(node, "sparseloco"), local_steps_(local_steps), outer_lr_(outer_lr),
-      ring_(*this, ring),
-      updates_(node.parameters(), options, ring.aggregation) {
+      ring_(*this, ring), updates_(node, options, ring.aggregation) {
     declare<&sparseloco_peer::synchronize, &sparseloco_peer::outer_step>();
     state("anchor", anchor_);
     state("updates", updates_, never_copied);

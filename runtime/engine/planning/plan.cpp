@@ -7,6 +7,7 @@
 
 #include "runtime/engine/planning/plan.hpp"
 
+#include "actors/protocols/core/common_results.hpp"
 #include "runtime/engine/planning/communication_setup.hpp"
 #include "runtime/engine/planning/compute_plan.hpp"
 #include "runtime/engine/planning/data_plan.hpp"
@@ -132,6 +133,9 @@ run_plan make_plan(loaded_scenario loaded, setup_phase* setup) {
                 std::move(scored),
                 std::move(metrics)};
   plan.training.communication.condensed_ring = plan_condensed_ring(plan);
+  if (plan.scenario.clock == "virtual")
+    plan.training.communication.common_results
+      = std::make_shared<common_results>();
   follow_task_device(plan, locations);
   plan.findings = check_plan(plan, locations);
   return shortened_for_extrapolation(std::move(plan), locations);

@@ -12,6 +12,7 @@
 #include "actors/protocols/groups/ring/ring_group.hpp"
 
 #include "actors/protocols/core/buffer_fields.hpp"
+#include "actors/protocols/core/common_results.hpp"
 #include "actors/protocols/core/compressed_payload.hpp"
 #include "actors/protocols/core/gradient_fields.hpp"
 #include "actors/protocols/core/group_sizes.hpp"
@@ -24,6 +25,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 namespace caps {
@@ -436,7 +438,7 @@ void ring_group::finish_gathering() {
   if (owner_.node().averages_buffers() && use != collective_id::type::barrier)
     result.buffers = average_buffers(members);
   if (use == collective_id::type::average)
-    result.mean = aggregate(std::exchange(members, {}));
+    result.mean = aggregate_once(std::exchange(members, {}));
   complete(std::move(result));
 }
 
@@ -453,6 +455,25 @@ at::Tensor ring_group::average_buffers(std::vector<message>& members) {
   std::vector shares(all.size(), 1 / static_cast<double>(all.size()));
   options_.aggregation.for_buffers().aggregate(all, shares, all.front(), next);
   return next;
+}
+
+at::Tensor ring_group::aggregate_once(std::vector<message> members) {
+  // These also depend on the node's own state.
+  if (options_.aggregation.needs_center()
+      || options_.compression.factory().sums_gradients())
+    return aggregate(std::move(members));
+  std::vector<at::Tensor> inputs;
+  for (const auto& member : members) {
+    for (const auto* name : {ring_term_field, count_field, missing_field})
+      if (const auto* value = member.values.find(name))
+        inputs.push_back(*value);
+    for (const auto& [name, payload] : member.values.compressed_fields()) {
+      auto term = to_unchecked(payload);
+      inputs.append_range(std::array{term.values, term.indices, term.scales});
+    }
+  }
+  return common_results::of(owner_.node(), members.size(), std::move(inputs),
+                            [&] { return aggregate(std::move(members)); });
 }
 
 at::Tensor ring_group::aggregate(std::vector<message> members) {

@@ -164,6 +164,8 @@ private:
   void receive_values(const event& result);
   void finish_gathering();
   at::Tensor average_buffers(std::vector<message>& members);
+  /// Like `aggregate`, but shares the work with the nodes of a simulation.
+  at::Tensor aggregate_once(std::vector<message> members);
   at::Tensor aggregate(std::vector<message> members);
 
   ring_options options_;
