@@ -1,7 +1,12 @@
 """Tasks whose scores reveal which samples they come from. The loss of a sample is its value."""
 
+import importlib
 import random
+import sys
+from pathlib import Path
 
+import numpy as np
+import pandas as pd
 import torch
 from torch import nn
 from torch.utils.data import ConcatDataset, Subset, random_split
@@ -83,6 +88,42 @@ def own_split(form):
         validation = ConcatDataset([Doubled(Subset(values / 2, parts[1].indices))])
         return caps.Task(model, parts[0], -values, loss, validation=validation)
     return caps.Task(model, parts[0], parts[1], loss)
+
+
+def noisy(x):
+    return x + torch.rand(3)
+
+
+def other_split(form):
+    values, model = torch.arange(60.0), nn.Linear(1, 1)
+    if form == "numpy_seed":
+        np.random.seed(2)
+    if form == "python_seed":
+        random.seed(2)
+    if form == "scripted":
+        torch.jit.script(noisy)(torch.rand(3))
+    if form == "imported":
+        Path("rows.py").write_text("import torch\nROWS = torch.randperm(60)[:20]")
+        sys.path.insert(0, ".")
+    if form == "generated":  # and only the order of the training samples is random
+        test = torch.rand(9) + torch.from_numpy(np.random.rand(9) + np.random.choice(5, 9)).float()
+        return caps.Task(model, values[torch.randperm(60)], test, loss)
+    rows = {
+        "permutation": lambda: np.random.permutation(60)[:20],
+        "numpy_seed": lambda: np.random.permutation(60)[:20],
+        "scikit_learn": lambda: np.random.mtrand._rand.permutation(60)[:20],  # as it does
+        "pandas": lambda: pd.Series(range(60)).sample(20).tolist(),
+        "python": lambda: random.sample(range(60), 20),
+        "python_seed": lambda: random.sample(range(60), 20),
+        "numpy_mask": lambda: np.random.rand(60) > 0.5,
+        "torch_mask": lambda: torch.rand(60) > 0.5,
+        "imported": lambda: importlib.import_module("rows").ROWS,
+        "shuffled_test": lambda: torch.randperm(20),
+        "scripted": lambda: slice(20),
+    }[form]()
+    test = values[rows]
+    train = values[~torch.isin(values, test)]
+    return caps.Task(model, train / train.std(), test, loss)
 
 
 def episodes():

@@ -69,6 +69,15 @@ def test_weights_from_another_split_are_refused(box):
     box.check("table", start, "data.path=other.csv")
 
 
+def test_weights_from_before_a_file_has_grown_are_refused(box):
+    box.train("table", "training.steps=1", out="first")
+    start, file = "model.init_from=first/0.safetensors", box.path / "noise.csv"
+    rows = pd.read_csv(file)
+    pd.concat([rows, rows.tail(5)]).to_csv(file, index=False)
+    assert f"noise.csv had {len(rows)} samples" in box.train("table", start, code=2)
+    box.check("table", start, "data.split_seed=-1")
+
+
 def test_a_larger_test_set_than_that_of_the_weights_is_refused(box):
     box.train("table", "training.steps=1", out="first")
     start = "model.init_from=first/0.safetensors"
@@ -114,7 +123,18 @@ def test_only_the_fraction_decides_the_split_of_a_text(box):
 def test_a_tasks_own_split_must_not_follow_the_seed(box, form, settings, refused):
     task = f"task={{python='held_out.py:own_split', options.form='{form}'}}"
     output = box.train("task", task, *settings, code=2 if refused else 0)
-    assert not refused or f"{refused} comes from a random_split" in output
+    assert not refused or f"{refused} comes from a random split" in output
+
+
+SPLITS = "permutation", "scikit_learn", "pandas", "python", "numpy_mask", "torch_mask", "imported"
+HARMLESS = "generated", "shuffled_test", "numpy_seed", "python_seed", "scripted"
+
+
+@pytest.mark.parametrize("form", [*SPLITS, *HARMLESS])
+def test_other_ways_to_split_must_not_follow_the_seed_either(box, form):
+    task = f"task={{python='held_out.py:other_split', options.form='{form}'}}"
+    output = box.train("task", task, "seed=2", code=2 if form in SPLITS else 0)
+    assert ("Task.test comes from a random split" in output) == (form in SPLITS)
 
 
 def test_a_run_that_was_stored_without_the_key_keeps_its_split(box):

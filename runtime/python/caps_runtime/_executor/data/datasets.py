@@ -85,6 +85,12 @@ def open_splits(
     return splits, warnings
 
 
+def held_out_sets(task: Task) -> dict[str, Any]:
+    """Returns the test and validation sets that the task has; of per-node ones, that of node 0."""
+    sources = {"test": task.test, "validation": task.validation}
+    return {name: _parts(name, own, 1)[0][0] for name, own in sources.items() if own is not None}
+
+
 def has_whole_samples(task: Task, train: Split | PrivateSplit | StreamSplit) -> bool:
     """Whether any executor can read training samples that the task's loss accepts.
 

@@ -1,84 +1,78 @@
-"""Refuses a validation or test set that ``random_split`` has drawn from the run's seed.
+"""Refuses a validation or test set that the task has drawn with the run's seed.
 
 Each seed would have another test set, which overlaps the training sets of the others. Giving the
-call a generator of the runtime instead would change the split of existing weights.
+task another seed instead would change the split of existing weights.
+
+Synthetic data follows the seed too, and may. So the check builds the task again, changes only the
+draws that can select samples, and compares the held-out sets.
 """
 
 from __future__ import annotations
 
 import contextlib
-from collections.abc import Iterable, Iterator, Mapping
-from typing import Any
+import functools
+from collections.abc import Callable
+from typing import get_args
 
-import numpy as np
 import torch
-from torch.utils.data import ConcatDataset, Dataset, Subset
-from torch.utils.data import dataset as torch_datasets
 
+from ...task import Task
 from ..errors import TaskError
+from ..user_code.reproducibility import content_size, digest, seed_generators
+from ..user_code.selections import Draw, Selections
+from ..user_code.side_process import SideProcess
+from .datasets import held_out_sets
+
+#: Of a larger set, only the first samples are compared.
+_MAX_SAMPLES, _MAX_BYTES = 20_000, 64 << 20
+
+#: For each held-out set, a value that changes with each kind of draw.
+Fingerprints = dict[str, dict[Draw, int]]
 
 
-class RandomSplits:
-    """The shuffles of ``random_split`` that have depended on the run's seed."""
+def build_with_fixed_splits(build: Callable[[], Task], seed: int) -> Task:
+    """Returns what `build` does after seeding. Raises TaskError if a split follows that seed."""
 
-    def __init__(self, seed: int) -> None:
-        self._seed = seed
-        self._orders: list[np.ndarray] = []
+    def watched_build(changed: Draw | None) -> tuple[Task, set[Draw]]:
+        seed_generators(seed)
+        with (selections := Selections(changed)).watching():
+            return build(), selections.seen
 
-    @contextlib.contextmanager
-    def watching(self) -> Iterator[None]:
-        """Surrounds the code that builds the task."""
+    def rebuild(changed: Draw | None) -> Fingerprints:
+        return _fingerprints(watched_build(changed)[0])
 
-        follows_run = True
-
-        def randperm(size: int, generator: torch.Generator | None) -> torch.Tensor:
-            order = torch.randperm(size, generator=generator)
-            is_default = generator in (None, torch.default_generator)
-            if is_default and follows_run and torch.initial_seed() == self._seed:
-                self._orders.append(order.cpu().numpy())
-            return order
-
-        def manual_seed(seed: int) -> torch.Generator:
-            nonlocal follows_run
-            follows_run = False  # even if the task's own seed happens to be the run's
-            return originals[1](seed)
-
-        names = vars(torch_datasets)
-        originals = names["randperm"], torch.manual_seed
-        names["randperm"], torch.manual_seed = randperm, manual_seed
-        try:
-            yield
-        finally:
-            names["randperm"], torch.manual_seed = originals
-
-    def check(self, splits: Mapping[str, Any]) -> None:
-        """Raises TaskError if a held-out set of `open_splits` is a part of such a shuffle."""
-        for name in ("test", "validation") if self._orders else ():
-            if name in splits and any(map(self._is_part, _subsets(splits[name].parts, set()))):
-                raise TaskError(
-                    f"Task.{name} comes from a random_split that follows the run's seed, so other "
-                    "seeds train on its samples; pass generator=torch.Generator().manual_seed(0), "
-                    "or set data.split_seed = -1 to give each seed its own split"
-                )
-
-    def _is_part(self, subset: Subset) -> bool:
-        indices = np.asarray(subset.indices)
-        return any(
-            np.array_equal(order[start : start + len(indices)], indices)
-            for order in self._orders
-            if len(subset.dataset) == len(order) > len(indices) > 0  # type: ignore[arg-type]
-            for start in np.flatnonzero(order == indices[0])
-        )
+    with contextlib.ExitStack() as stack:
+        # These start before the build, which may import a module that splits.
+        twins = {
+            draw: stack.enter_context(SideProcess(functools.partial(rebuild, draw)))
+            for draw in (None, *get_args(Draw))
+        }
+        task, draws = watched_build(None)
+        if not draws:
+            return task
+        reader = stack.enter_context(SideProcess(functools.partial(_fingerprints, task)))
+        # That process cannot read samples that this one has put on a GPU.
+        own = reader.result() or twins[None].result() or {}
+        for draw in sorted(draws):
+            for name, other in (twins[draw].result() or {}).items():
+                if name in own and own[name][draw] != other[draw]:
+                    raise TaskError(
+                        f"Task.{name} comes from a random split that follows the run's seed, so "
+                        "other seeds train on its samples; give the split a seed of its own, such "
+                        "as generator=torch.Generator().manual_seed(0) or random_state=0, or set "
+                        "data.split_seed = -1 to give each seed its own split"
+                    )
+    return task
 
 
-def _subsets(datasets: Iterable[Any], seen: set[int]) -> Iterator[Subset]:
-    """Yields the subsets among `datasets`, and within those that wrap others."""
-    for dataset in datasets:
-        if id(dataset) in seen:
-            continue
-        seen.add(id(dataset))
-        if isinstance(dataset, Subset):
-            yield dataset
-        members = getattr(dataset, "__dict__", {}).values()
-        inner = [member for member in members if isinstance(member, Dataset)]
-        yield from _subsets(dataset.datasets if isinstance(dataset, ConcatDataset) else inner, seen)
+def _fingerprints(task: Task) -> Fingerprints:
+    result: Fingerprints = {}
+    for name, dataset in held_out_sets(task).items():
+        digests, size = [], 0
+        for index in range(min(len(dataset), _MAX_SAMPLES)):
+            seed_generators(0, torch.device("cpu"))  # for random transforms
+            digests.append(digest(sample := dataset[index]))
+            if (size := size + content_size(sample)) > _MAX_BYTES:
+                break
+        result[name] = {"shuffle": digest(sorted(digests)), "mask": len(dataset)}
+    return result

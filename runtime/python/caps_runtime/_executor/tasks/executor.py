@@ -40,7 +40,7 @@ from ..data.datasets import (
 from ..data.loader import Loader
 from ..data.overlap import OverlapCheck
 from ..data.prefetch import Request
-from ..data.random_splits import RandomSplits
+from ..data.random_splits import build_with_fixed_splits
 from ..data.streams import StreamSplit
 from ..devices import count_and_free_bytes, is_out_of_memory, to_device
 from ..errors import ProtocolError, TaskError, format_error
@@ -137,8 +137,8 @@ class Executor(RequestHandler):
         settings = self._settings = request.settings
         seed_generators(settings.seed)
         earlier = process_settings()
-        random_splits = RandomSplits(settings.seed)
-        task = self._load_task(random_splits)
+        # Only the first executor of a process is offered the runtime's library.
+        task = self._load_task(settings.holdouts.has_other_seed and bool(request.runtime_library))
         # A private run must survive a pass that makes the GPU unusable.
         if self._privacy_level() != "none":
             self._obstacle = "the run is private"
@@ -153,8 +153,6 @@ class Executor(RequestHandler):
             self._obstacle = "the program is built for another PyTorch, or Python has no libpython"
         self._objective = Objective(task, settings.autocast)
         self._splits, warnings = open_splits(task, settings, self._objective.device)
-        if settings.holdouts.has_other_seed:
-            random_splits.check(self._splits)
         self._shard_warnings = warnings["train"]
         self._warnings += [text for found in warnings.values() for text in found]
         self._loader = Loader(task, self._splits["train"], settings)
@@ -525,14 +523,16 @@ class Executor(RequestHandler):
         self._channel.send(update)
         self._channel.receive(Done)
 
-    def _load_task(self, random_splits: RandomSplits) -> Task:
-        def build() -> Task:
-            seed_generators(self._settings.seed)
-            with random_splits.watching():
-                task, self._source_code = load_task(self._settings)
+    def _load_task(self, checks_splits: bool) -> Task:
+        def load() -> Task:
+            task, self._source_code = load_task(self._settings)
             return task
 
-        task = build()
+        def build() -> Task:
+            seed_generators(self._settings.seed)
+            return load()
+
+        task = build_with_fixed_splits(load, self._settings.seed) if checks_splits else build()
         if not is_prepared_by_opacus(task.model):
             return task
         # The runtime does DP-SGD itself. Build the task again to capture its settings for Opacus.

@@ -1,0 +1,127 @@
+"""Watches the random draws with which a task may select samples, and can change their results."""
+
+from __future__ import annotations
+
+import contextlib
+import functools
+import random
+from collections.abc import Callable, Iterator, Sequence
+from typing import Any, Literal
+
+import numpy as np
+import torch
+from torch.overrides import TorchFunctionMode
+
+#: A shuffle changes which samples a set has, and a mask as in ``rand(n) < 0.8`` how many.
+Draw = Literal["shuffle", "mask"]
+Function = Callable[..., Any]
+
+
+class Selections(TorchFunctionMode):
+    """Watches each library's global generator, until the task gives that a seed of its own.
+
+    Attributes:
+        seen: The kinds of draws that have followed the run's seed.
+    """
+
+    def __init__(self, changed: Draw | None = None) -> None:
+        """Draws of the kind `changed` get other results, and advance the generators as usual."""
+        super().__init__()
+        self.seen: set[Draw] = set()
+        self._changed, self._torch_seed = changed, torch.initial_seed()
+        self._libraries = {"python", "numpy", "torch"}
+
+    @contextlib.contextmanager
+    def watching(self) -> Iterator[None]:
+        replacements = list(self._replacements())
+        originals = [(owner, name, getattr(owner, name)) for owner, name, _ in replacements]
+        try:
+            for entry in replacements:
+                setattr(*entry)
+            with self:
+                yield
+        finally:
+            self._libraries.clear()  # the task's modules may have imported a replacement
+            for entry in originals:
+                setattr(*entry)
+
+    def __torch_function__(
+        self, function: Function, types: Any, args: Sequence[Any] = (), kwargs: Any = None
+    ) -> Any:
+        kwargs = kwargs or {}
+        if (
+            (function is torch.randperm or function is torch.rand)
+            and kwargs.get("generator") in (None, torch.default_generator)
+            and torch.initial_seed() == self._torch_seed
+        ):
+            function = (
+                self._mask("torch", function)
+                if function is torch.rand
+                else self._shuffle("torch", function, _other_order)
+            )
+        return function(*args, **kwargs)
+
+    def _replacements(self) -> Iterator[tuple[Any, str, Any]]:
+        shared, other = np.random.mtrand._rand, np.random.RandomState(0)
+        methods = {"seed": self._seed("numpy", shared.seed)}
+        for name in "rand", "random", "random_sample", "uniform":
+            methods[name] = self._mask("numpy", getattr(shared, name))
+        for name in "shuffle", "permutation":
+            methods[name] = self._shuffle("numpy", getattr(shared, name), getattr(other, name))
+        methods["choice"] = _choice(shared, self._shuffle("numpy", shared.choice, other.choice))
+        yield from ((np.random, name, method) for name, method in methods.items())
+
+        class StandIn(np.random.RandomState):
+            """scikit-learn and SciPy call the methods of the global generator itself."""
+
+            def __getattribute__(self, name: str) -> Any:
+                return methods.get(name) or getattr(shared, name)
+
+        yield np.random.mtrand, "_rand", StandIn(np.random.get_bit_generator())
+        for name in "shuffle", "sample":
+            method = getattr(random.Random(0), name)
+            yield random, name, self._shuffle("python", getattr(random, name), method)
+        yield random, "seed", self._seed("python", random.seed)
+        # The task's own seed may happen to be the run's.
+        yield torch, "manual_seed", self._seed("torch", torch.manual_seed)
+
+    def _seed(self, library: str, original: Function) -> Function:
+        @functools.wraps(original)
+        def seed(*arguments: Any, **options: Any) -> Any:
+            self._libraries.discard(library)
+            return original(*arguments, **options)
+
+        return seed
+
+    def _shuffle(self, library: str, original: Function, other: Function) -> Function:
+        def shuffle(*arguments: Any, **options: Any) -> Any:
+            result = original(*arguments, **options)
+            return other(*arguments, **options) if self._changes(library, "shuffle") else result
+
+        return shuffle
+
+    def _mask(self, library: str, original: Function) -> Function:
+        def uniform(*arguments: Any, **options: Any) -> Any:
+            result = original(*arguments, **options)
+            return result**2 if np.ndim(result) == 1 and self._changes(library, "mask") else result
+
+        return uniform
+
+    def _changes(self, library: str, draw: Draw) -> bool:
+        if library not in self._libraries:
+            return False
+        self.seen.add(draw)
+        return draw == self._changed
+
+
+def _other_order(size: int, **options: Any) -> torch.Tensor:
+    order = np.random.RandomState(0).permutation(size)
+    return torch.as_tensor(order, dtype=options.get("dtype"), device=options.get("device"))
+
+
+def _choice(shared: np.random.RandomState, select: Function) -> Function:
+    def choice(a: Any, size: Any = None, replace: bool = True, p: Any = None) -> Any:
+        generate: Function = shared.choice
+        return (generate if replace else select)(a, size, replace, p)
+
+    return choice
