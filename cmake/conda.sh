@@ -53,6 +53,8 @@ install_caf() {
   local alone="PROPERTY SKIP_UNITY_BUILD_INCLUSION ON"
   sed -i "1i set_property(SOURCE src/detail/ripemd_160.cpp $alone)" libcaf_core/CMakeLists.txt
   sed -i "1i set_property(SOURCE src/io/network/native_socket.cpp $alone)" libcaf_io/CMakeLists.txt
+  # This library carries only control messages, so it need not be fast.
+  echo "target_compile_options(libcaf_io_shared PRIVATE -Og)" >>libcaf_io/CMakeLists.txt
   cmake -B build -G Ninja -DCMAKE_POLICY_VERSION_MINIMUM=3.5 \
     -DCMAKE_BUILD_TYPE=Release -DCMAKE_CXX_FLAGS_RELEASE="-DNDEBUG $2" \
     -DCMAKE_CXX_FLAGS="-std=c++11 -w -include cstdint -include limits" \
@@ -66,8 +68,11 @@ install_caf() {
 # of glibc 2.39 calls `free` there after CUDA is loaded, and never returns.
 install_jemalloc() {
   sed -i 's/std::__throw_bad_alloc()/throw std::bad_alloc()/' src/jemalloc_cpp.cpp
-  ./configure --prefix="$1" --enable-initial-exec-tls --disable-stats \
-    && make -j2 EXTRA_CFLAGS=-g0 install_lib_shared install_include \
+  # Only a static library needs this header, for which make compiles everything twice.
+  local prefixes=include/jemalloc/internal/private_namespace.h
+  ./configure --prefix="$1" --enable-initial-exec-tls --disable-stats && touch $prefixes \
+    && make -j2 --old-file=$prefixes CC_MM= EXTRA_CFLAGS=-g0 EXTRA_CXXFLAGS=-g0 \
+      install_lib_shared install_include \
     && cp COPYING "$1/share/licenses/jemalloc"
 }
 
@@ -84,15 +89,16 @@ refuse_spaces() {
     || die "conda-forge's compiler cannot work in '$path'; move the clone to a path without spaces"
 }
 
-# Creates and activates the toolchain. Users put build/tools on their PATH.
+# use_toolchain([command]): creates and activates the toolchain, and runs the
+# command during its slowest steps. Users put build/tools on their PATH.
 use_toolchain() {
   local prefix=$release/toolchain
   refuse_spaces "$prefix"
   setup_script conda_environment "$prefix" --file "$root/cmake/toolchain.yml"
   activate_conda "$prefix"
-  build_from_archive jemalloc "$prefix"
-  build_from_archive libcsv "$prefix"
-  build_from_archive caf "$prefix" -O2
+  # None of these fills two cores. Unlike background jobs, a pipeline ends at Ctrl-C.
+  build_from_archive caf "$prefix" -O2 >&2 | build_from_archive jemalloc "$prefix" >&2 \
+    | build_from_archive libcsv "$prefix" >&2 | "${@:-true}" >&2
   [[ -L $release/tools ]] || { rm -rf "$release/tools" && ln -s toolchain/bin "$release/tools"; }
 }
 
