@@ -9,6 +9,7 @@
 #include "messages/base/errors.hpp"
 #include "messages/base/file_digest.hpp"
 #include "messages/base/unicode_text.hpp"
+#include "runtime/scenario/table_reader.hpp"
 
 #include <fmt/format.h>
 
@@ -443,6 +444,9 @@ void availability_trace::describe(option_visitor& visitor) {
     "start", start, non_negative(),
     "time in the file, in its own unit, at which training starts. If no node "
     "is available then, training starts when the first node is added");
+  // Only the upgrade of a stored scenario sets it, so no other one shows it.
+  if (crashes_clients || dynamic_cast<table_reader*>(&visitor) != nullptr)
+    visitor.boolean("_crashes_clients", crashes_clients, "");
   if (file.empty())
     for (auto key : {"unit", "start"})
       visitor.mark_conflicting(key, "availability.file is not set");

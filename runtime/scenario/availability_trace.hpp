@@ -23,6 +23,8 @@ struct availability_trace {
   /// The time in the file, in its own unit, at which training starts. If no
   /// node is available then, training starts when the first one is.
   double start = 0;
+  /// Whether federated clients crash like other nodes, as in schema 9.
+  bool crashes_clients = false;
 
   void describe(option_visitor& visitor);
 

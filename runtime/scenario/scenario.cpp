@@ -36,7 +36,8 @@ bool scenario::is_elastic() const {
 }
 
 bool scenario::has_offline_clients() const {
-  return !availability.file.empty() && protocol.factory()->servers().rounds;
+  return !availability.file.empty() && !availability.crashes_clients
+         && protocol.factory()->servers().rounds;
 }
 
 progress_unit scenario::unit() const {

@@ -90,8 +90,16 @@ void omit_attributes(toml::table& scenario) {
     options->insert("_fixed_attributes", true);
 }
 
+/// An availability trace crashed federated clients too.
+void crash_clients(toml::table& scenario) {
+  if (auto trace = scenario["availability"];
+      !trace["file"].value_or(std::string{}).empty())
+    trace.as_table()->insert("_crashes_clients", true);
+}
+
 void upgrade(toml::table& scenario) {
   omit_attributes(scenario);
+  crash_clients(scenario);
   merge_intervals(scenario);
   add_bandwidth_units(scenario);
 }

@@ -90,6 +90,17 @@ def test_a_finished_run_opens_and_forks(sandbox, runs, name):
     assert contents(runs / name) == before
 
 
+def test_the_trace_of_a_federated_run_of_schema_9_keeps_crashing_its_clients(sandbox):
+    shutil.unpack_archive(RELEASED / "traced-9.tar.xz", sandbox.path)
+    whole, stopped = (sandbox.path / f"project/runs/traced{end}" for end in ("", "-stopped"))
+    assert "resuming from the run snapshot" in sandbox.command("resume", stopped, *FLAGS)
+    assert_same_results(stopped, whole)
+    sandbox.command(
+        "fork", stopped, f"--at={len(caps.load(stopped).events) - 20}", "--out=fork", *FLAGS
+    )
+    assert_same_results(sandbox.path / "fork", whole)
+
+
 @pytest.mark.matrix(2)
 def test_they_have_a_report(sandbox, runs):
     names = "peers", "fork", "federated", "server-stopped"
