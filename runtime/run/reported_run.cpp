@@ -472,7 +472,7 @@ void add_weight_writers(const run_plan& plan, const report_options& options,
   run_metadata["scenario"] = plan.scenario.name;
   if (run_metadata.contains(data_digest_key)
       && plan.scenario.task.python.empty())
-    run_metadata.merge(split_metadata(plan.scenario, plan.data));
+    run_metadata.merge(split_metadata(plan.scenario));
   if (plan.facts.has_weights)
     all.watch(all.add<weight_files>(plan, out, run_metadata));
   if (intervals_of(plan).checkpoint > 0 || plan.scenario.checkpoint_best)

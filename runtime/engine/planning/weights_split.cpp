@@ -23,19 +23,14 @@ namespace {
 /// Both an option of a dataset and an entry of a weights file.
 constexpr auto test_fraction_key = "test_fraction";
 
-/// Entries of a weights file: the last part of `data.path`, and the number of
-/// samples in both splits.
+/// In a weights file, the result of `data_name`.
 constexpr auto data_name_key = "data_name";
-constexpr auto samples_key = "data_samples";
 
+/// Returns the last part of `data.path`.
 std::string data_name(const scenario& scenario) {
   return (std::filesystem::path{scenario.data_path} / "")
     .parent_path()
     .filename();
-}
-
-int64_t samples_in(const dataset_pair& data) {
-  return data.train->size() + (data.test != nullptr ? data.test->size() : 0);
 }
 
 toml::table data_keys_of(const scenario& scenario) {
@@ -58,12 +53,10 @@ std::string digest_of_split(const scenario& scenario, const toml::table& keys,
 
 } // namespace
 
-file_metadata split_metadata(const scenario& scenario,
-                             const dataset_pair& data) {
+file_metadata split_metadata(const scenario& scenario) {
   file_metadata result{
     {split_seed_key, std::to_string(scenario.held_out_seed())},
-    {data_name_key, data_name(scenario)},
-    {samples_key, std::to_string(samples_in(data))}};
+    {data_name_key, data_name(scenario)}};
   if (auto fraction = data_keys_of(scenario)[test_fraction_key].value<double>())
     result[test_fraction_key] = to_text(*fraction);
   return result;
@@ -80,25 +73,11 @@ void check_split_of_weights(const scenario& scenario, data_source source,
   const auto& digest = saved[data_digest_key];
   if (digest.empty() || digest == data_digest(data))
     return;
-  auto keys = data_keys_of(scenario);
-  auto is_split_at_random = [&] {
-    source.seed = scenario.held_out_seed() + 1;
-    return digest_of_split(scenario, keys, source) != data_digest(data);
-  };
-  if (auto samples = parse_number<int64_t>(saved[samples_key]);
-      samples && *samples != samples_in(data)
-      && saved[data_name_key] == data_name(scenario) && is_split_at_random())
-    throw input_error(fmt::format(
-      "model.init_from: {} had {} samples when {} was trained, and has {} now, "
-      "so its test split would contain samples of that training; keep test "
-      "samples in a file of their own, or set data.split_seed = -1 if the "
-      "data is new",
-      data_name(scenario), *samples, scenario.init_from, samples_in(data)));
-
   // For a file without these entries, try this run's values. Such a file was
   // split by its run's seed.
   auto seed = parse_number<uint64_t>(saved[split_seed_key])
                 .value_or(static_cast<uint64_t>(scenario.seed));
+  auto keys = data_keys_of(scenario);
   auto own_fraction = keys[test_fraction_key].value_or(0.0);
   auto fraction
     = parse_number<double>(saved[test_fraction_key]).value_or(own_fraction);
@@ -120,6 +99,22 @@ void check_split_of_weights(const scenario& scenario, data_source source,
       "model.init_from: {} was trained on another split of the same data, and "
       "thus on this run's test samples; set {}",
       scenario.init_from, join(settings, " and ")));
+
+  auto holds_out_at_random = [&] {
+    source.seed = scenario.held_out_seed() + 1;
+    return scenario.validation > 0 || scenario.folds > 0
+           || scenario.client_holdout > 0
+           || digest_of_split(scenario, data_keys_of(scenario), source)
+                != data_digest(data);
+  };
+  if (auto name = data_name(scenario);
+      !name.empty() && name == saved[data_name_key] && holds_out_at_random()
+      && !matches(seed))
+    throw input_error(fmt::format(
+      "model.init_from: {} was trained on other contents of {}, so this run "
+      "may hold out samples of that training; keep test samples in a file of "
+      "their own, or set data.split_seed = -1 if all samples are new",
+      scenario.init_from, name));
 }
 
 } // namespace caps

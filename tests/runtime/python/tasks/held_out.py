@@ -9,7 +9,7 @@ import numpy as np
 import pandas as pd
 import torch
 from torch import nn
-from torch.utils.data import ConcatDataset, Subset, random_split
+from torch.utils.data import ConcatDataset, Subset, TensorDataset, random_split
 
 import caps_runtime as caps
 
@@ -98,8 +98,8 @@ def other_split(form):
     values, model = torch.arange(60.0), nn.Linear(1, 1)
     if form == "numpy_seed":
         np.random.seed(2)
-    if form == "python_seed":
-        random.seed(2)
+    if form == "synthetic":
+        values = torch.randn(60)
     if form == "scripted":
         torch.jit.script(noisy)(torch.rand(3))
     if form == "imported":
@@ -108,15 +108,20 @@ def other_split(form):
     if form == "generated":  # and only the order of the training samples is random
         test = torch.rand(9) + torch.from_numpy(np.random.rand(9) + np.random.choice(5, 9)).float()
         return caps.Task(model, values[torch.randperm(60)], test, loss)
+    if form == "scaled":  # by a statistic of random training samples
+        scale = values[20:][torch.randperm(40)[:9]].mean()
+        test = TensorDataset(values[:20] / scale, torch.arange(20) % 3)
+        train = TensorDataset(values[20:] / scale, torch.arange(40) % 3)
+        return caps.Task(model, train, test, lambda own, batch: loss(own, batch[0]))
     rows = {
-        "permutation": lambda: np.random.permutation(60)[:20],
+        "synthetic": lambda: torch.randperm(60)[:20],
         "numpy_seed": lambda: np.random.permutation(60)[:20],
         "scikit_learn": lambda: np.random.mtrand._rand.permutation(60)[:20],  # as it does
         "pandas": lambda: pd.Series(range(60)).sample(20).tolist(),
         "python": lambda: random.sample(range(60), 20),
-        "python_seed": lambda: random.sample(range(60), 20),
+        "hugging_face": lambda: np.random.default_rng(np.random.get_state()[1][0]).choice(60, 20),
         "numpy_mask": lambda: np.random.rand(60) > 0.5,
-        "torch_mask": lambda: torch.rand(60) > 0.5,
+        "folds": lambda: torch.randint(3, (60,)) == 0,
         "imported": lambda: importlib.import_module("rows").ROWS,
         "shuffled_test": lambda: torch.randperm(20),
         "scripted": lambda: slice(20),
@@ -124,6 +129,11 @@ def other_split(form):
     test = values[rows]
     train = values[~torch.isin(values, test)]
     return caps.Task(model, train / train.std(), test, loss)
+
+
+def cached():
+    np.save("rows.npy", np.random.permutation(60).astype(np.float32))
+    return caps.Task(nn.Linear(1, 1), np.load("rows.npy", mmap_mode="r"), -torch.arange(5.0), loss)
 
 
 def episodes():

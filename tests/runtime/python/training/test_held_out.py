@@ -69,12 +69,12 @@ def test_weights_from_another_split_are_refused(box):
     box.check("table", start, "data.path=other.csv")
 
 
-def test_weights_from_before_a_file_has_grown_are_refused(box):
+@pytest.mark.parametrize("change", [lambda x: pd.concat([x, x.tail(5)]), lambda x: x[::-1]])
+def test_weights_from_before_a_file_has_changed_are_refused(box, change):
     box.train("table", "training.steps=1", out="first")
     start, file = "model.init_from=first/0.safetensors", box.path / "noise.csv"
-    rows = pd.read_csv(file)
-    pd.concat([rows, rows.tail(5)]).to_csv(file, index=False)
-    assert f"noise.csv had {len(rows)} samples" in box.train("table", start, code=2)
+    change(pd.read_csv(file)).to_csv(file, index=False)
+    assert "trained on other contents of noise.csv" in box.train("table", start, code=2)
     box.check("table", start, "data.split_seed=-1")
 
 
@@ -126,8 +126,8 @@ def test_a_tasks_own_split_must_not_follow_the_seed(box, form, settings, refused
     assert not refused or f"{refused} comes from a random split" in output
 
 
-SPLITS = "permutation", "scikit_learn", "pandas", "python", "numpy_mask", "torch_mask", "imported"
-HARMLESS = "generated", "shuffled_test", "numpy_seed", "python_seed", "scripted"
+SPLITS = "scikit_learn", "pandas", "python", "hugging_face", "numpy_mask", "folds", "imported"
+HARMLESS = "generated", "synthetic", "shuffled_test", "numpy_seed", "scripted", "scaled"
 
 
 @pytest.mark.parametrize("form", [*SPLITS, *HARMLESS])
@@ -135,6 +135,15 @@ def test_other_ways_to_split_must_not_follow_the_seed_either(box, form):
     task = f"task={{python='held_out.py:other_split', options.form='{form}'}}"
     output = box.train("task", task, "seed=2", code=2 if form in SPLITS else 0)
     assert ("Task.test comes from a random split" in output) == (form in SPLITS)
+
+
+def test_the_check_of_splits_leaves_a_tasks_files_as_they_were(box):
+    for out, split_seed in ("checked", 1), ("unchecked", 2):
+        settings = "task.python=held_out.py:cached", "seed=2", f"data.split_seed={split_seed}"
+        box.train("task", *settings, out=out)
+    assert (
+        summary(box, "checked")["mean_train_loss"] == summary(box, "unchecked")["mean_train_loss"]
+    )
 
 
 def test_a_run_that_was_stored_without_the_key_keeps_its_split(box):

@@ -13,7 +13,8 @@ import torch
 from torch.overrides import TorchFunctionMode
 
 #: A shuffle changes which samples a set has, and a mask as in ``rand(n) < 0.8`` how many.
-Draw = Literal["shuffle", "mask"]
+#: Normal numbers and matrices of uniform ones are the values of synthetic data.
+Draw = Literal["shuffle", "mask", "values"]
 Function = Callable[..., Any]
 
 
@@ -50,25 +51,31 @@ class Selections(TorchFunctionMode):
     ) -> Any:
         kwargs = kwargs or {}
         if (
-            (function is torch.randperm or function is torch.rand)
+            function in (torch.randperm, torch.rand, torch.randint, torch.randn)
             and kwargs.get("generator") in (None, torch.default_generator)
             and torch.initial_seed() == self._torch_seed
         ):
             function = (
-                self._mask("torch", function)
-                if function is torch.rand
-                else self._shuffle("torch", function, _other_order)
+                self._shuffle("torch", function, _other_order)
+                if function is torch.randperm
+                else self._numbers("torch", function, are_normal=function is torch.randn)
             )
         return function(*args, **kwargs)
 
     def _replacements(self) -> Iterator[tuple[Any, str, Any]]:
         shared, other = np.random.mtrand._rand, np.random.RandomState(0)
         methods = {"seed": self._seed("numpy", shared.seed)}
-        for name in "rand", "random", "random_sample", "uniform":
-            methods[name] = self._mask("numpy", getattr(shared, name))
-        for name in "shuffle", "permutation":
+        for name in "rand", "random", "random_sample", "uniform", "randint":
+            methods[name] = self._numbers("numpy", getattr(shared, name))
+        for name in "randn", "normal", "standard_normal":
+            methods[name] = self._numbers("numpy", getattr(shared, name), are_normal=True)
+        # Hugging Face's datasets seed their shuffles from the state.
+        for name in "shuffle", "permutation", "get_state":
             methods[name] = self._shuffle("numpy", getattr(shared, name), getattr(other, name))
-        methods["choice"] = _choice(shared, self._shuffle("numpy", shared.choice, other.choice))
+        methods["choice"] = _choice(
+            self._numbers("numpy", shared.choice),
+            self._shuffle("numpy", shared.choice, other.choice),
+        )
         yield from ((np.random, name, method) for name, method in methods.items())
 
         class StandIn(np.random.RandomState):
@@ -81,6 +88,8 @@ class Selections(TorchFunctionMode):
         for name in "shuffle", "sample":
             method = getattr(random.Random(0), name)
             yield random, name, self._shuffle("python", getattr(random, name), method)
+        number = random.random
+        yield random, "random", lambda: number() ** (2 if self._changes("python", "mask") else 1)
         yield random, "seed", self._seed("python", random.seed)
         # The task's own seed may happen to be the run's.
         yield torch, "manual_seed", self._seed("torch", torch.manual_seed)
@@ -100,12 +109,16 @@ class Selections(TorchFunctionMode):
 
         return shuffle
 
-    def _mask(self, library: str, original: Function) -> Function:
-        def uniform(*arguments: Any, **options: Any) -> Any:
+    def _numbers(self, library: str, original: Function, are_normal: bool = False) -> Function:
+        def numbers(*arguments: Any, **options: Any) -> Any:
             result = original(*arguments, **options)
-            return result**2 if np.ndim(result) == 1 and self._changes(library, "mask") else result
+            is_vector = np.ndim(result) == 1 and not are_normal
+            if np.ndim(result) and self._changes(library, "mask" if is_vector else "values"):
+                with torch.no_grad():
+                    result[: len(result) // 2] = result[-1:]
+            return result
 
-        return uniform
+        return numbers
 
     def _changes(self, library: str, draw: Draw) -> bool:
         if library not in self._libraries:
@@ -119,9 +132,8 @@ def _other_order(size: int, **options: Any) -> torch.Tensor:
     return torch.as_tensor(order, dtype=options.get("dtype"), device=options.get("device"))
 
 
-def _choice(shared: np.random.RandomState, select: Function) -> Function:
+def _choice(generate: Function, select: Function) -> Function:
     def choice(a: Any, size: Any = None, replace: bool = True, p: Any = None) -> Any:
-        generate: Function = shared.choice
         return (generate if replace else select)(a, size, replace, p)
 
     return choice

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
+import multiprocessing
 import os
-import pickle
 import signal
 import warnings
 from collections.abc import Callable
@@ -16,7 +16,7 @@ class SideProcess[T]:
     """A copy of this process as it is now, which calls a function once its result is needed."""
 
     def __init__(self, function: Callable[[], T]) -> None:
-        (start, self._start), (self._result, result) = os.pipe(), os.pipe()
+        self._connection, child = multiprocessing.Pipe()
         parent = os.getpid()
         with warnings.catch_warnings(action="ignore"):  # of the threads that libraries keep
             self._id = os.fork()
@@ -25,18 +25,20 @@ class SideProcess[T]:
                 linux.die_with_parent(parent, signal.SIGKILL)
                 for stream in 1, 2:
                     os.dup2(os.open(os.devnull, os.O_WRONLY), stream)
-                os.read(start, 1)
-                os.write(result, pickle.dumps(function()))
+                child.recv()
+                child.send(function())
             finally:
                 os._exit(0)
-        os.close(start)
-        os.close(result)
+        child.close()
 
     def result(self) -> T | None:
-        """Returns None if the function fails. Its result must pickle to at most 4,096 bytes."""
-        os.write(self._start, b"\0")
-        answer = os.read(self._result, 4096)
-        return pickle.loads(answer) if answer else None
+        """Returns None if the function fails."""
+        try:
+            self._connection.send(None)
+            result: T = self._connection.recv()
+        except (EOFError, OSError):
+            return None
+        return result
 
     def __enter__(self) -> Self:
         return self
@@ -44,5 +46,4 @@ class SideProcess[T]:
     def __exit__(self, *_: object) -> None:
         os.kill(self._id, signal.SIGKILL)
         os.waitpid(self._id, 0)
-        os.close(self._start)
-        os.close(self._result)
+        self._connection.close()
