@@ -15,6 +15,7 @@ import shutil
 import signal
 import subprocess
 import sys
+import sysconfig
 import tty
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from contextlib import closing
@@ -96,8 +97,13 @@ def start(
         streams: `stdout` and `stderr`, as for `subprocess.Popen`.
     """
     program = find()
-    loader = _bundle.loader_variables() if Path(program).resolve() == _bundle.PROGRAM else {}
-    command = linux.command_tied_to_thread([program, *arguments])
+    loader, name = {}, program
+    if Path(program).resolve() == _bundle.PROGRAM:
+        # The executable suggests commands, which find PyTorch only through pip's script.
+        loader, name = _bundle.loader_variables(), "caps_runtime"
+        if not shutil.which(name):
+            name = os.path.join(sysconfig.get_path("scripts"), name)
+    command = linux.command_tied_to_thread([program, *arguments], name)
     with _fork_server.access() as server:
         return subprocess.Popen(
             command,

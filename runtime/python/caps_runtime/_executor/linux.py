@@ -54,12 +54,13 @@ def survive_sigterm() -> None:
     os.register_at_fork(after_in_child=lambda: signal.signal(signal.SIGTERM, signal.SIG_DFL))
 
 
-def command_tied_to_thread(command: list[str]) -> list[str]:
+def command_tied_to_thread(command: list[str], name: str = "") -> list[str]:
     """Wraps a command so that it receives SIGTERM when the thread that starts it ends.
 
-    `preexec_fn` is unsafe with threads, and RHEL 8 has no `setpriv --pdeathsig`.
+    `preexec_fn` is unsafe with threads, and RHEL 8 has no `setpriv --pdeathsig`. `name` replaces
+    the program's path in its arguments.
     """
-    return [sys.executable, "-I", "-S", __file__, str(os.getpid()), *command]
+    return [sys.executable, "-I", "-S", __file__, str(os.getpid()), name or command[0], *command]
 
 
 def path_for_other_processes(file: int | str) -> str:
@@ -197,13 +198,13 @@ def release_freed_memory() -> None:
     ctypes.CDLL(None).malloc_trim(ctypes.c_size_t(0))
 
 
-def _exec_tied(parent: str, *command: str) -> None:
+def _exec_tied(parent: str, name: str, *command: str) -> None:
     # Python ignores these signals, which the runtime would inherit.
     for ignored in (signal.SIGPIPE, signal.SIGXFSZ):
         signal.signal(ignored, signal.SIG_DFL)
     die_with_parent(int(parent), signal.SIGTERM)
     try:
-        os.execv(command[0], command)
+        os.execv(command[0], [name, *command[1:]])
     except OSError as error:
         sys.exit(f"error: cannot start {command[0]}: {error.strerror}")
 
