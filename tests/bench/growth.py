@@ -112,7 +112,7 @@ COMMANDS = {
     "diff": "diff RUN RUN",
     "fork": "fork RUN --at 100 --out fork --force",
     "evaluate": "evaluate RUN",
-    "report": "report RUN --classify none",
+    "report": "report RUN --classify none --force",
     "resume": "resume RUN --set training.steps=80",
 }
 CASES = {

@@ -31,7 +31,9 @@ std::shared_ptr<spill_file> snapshot_spill_file() {
 
 std::shared_ptr<void> allocate_snapshot_block(size_t size) {
   static std::atomic<size_t> in_memory = 0;
-  if (in_memory + size > snapshot_memory_bytes)
+  // A snapshot with a block this large has several, and needs the file anyway.
+  constexpr size_t large_bytes = snapshot_memory_bytes / 4;
+  if (size > large_bytes || in_memory + size > snapshot_memory_bytes)
     if (auto block = snapshot_spill_file()->allocate(size))
       return block;
   auto* block = ::operator new(size);
