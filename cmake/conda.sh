@@ -98,7 +98,7 @@ use_toolchain() {
   activate_conda "$prefix"
   # None of these fills two cores. Unlike background jobs, a pipeline ends at Ctrl-C.
   build_from_archive caf "$prefix" -O2 >&2 | build_from_archive jemalloc "$prefix" >&2 \
-    | build_from_archive libcsv "$prefix" >&2 | "${@:-true}" >&2
+    | build_from_archive libcsv "$prefix" >&2 | "${@:-true}" >&2 || exit
   [[ -L $release/tools ]] || { rm -rf "$release/tools" && ln -s toolchain/bin "$release/tools"; }
 }
 
