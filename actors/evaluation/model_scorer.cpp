@@ -6,6 +6,7 @@
 #include "actors/node/payload_tensor.hpp"
 #include "messages/base/errors.hpp"
 #include "models/kernels/device/thread_stream.hpp"
+#include "models/kernels/digest.hpp"
 #include "models/training/task_evaluation.hpp"
 
 #include <caf/send.hpp>
@@ -38,9 +39,14 @@ metrics_row model_scorer::score(const evaluation_report& report) {
                    ? fmt::format("the joined model after step {}", row.step)
                    : fmt::format("node {} after step {}", row.node, row.step);
   const auto& result = config_->result;
-  row.validation
-    = score(subject, result.validation.of(row.node), weights, buffers);
-  row.test = score(subject, result.test.of(row.node), weights, buffers);
+  score_key key{report.position, tensor_digest(weights), tensor_digest(buffers),
+                &result.validation.of(row.node), &result.test.of(row.node)};
+  if (key != std::exchange(latest_key_, key) || has_failed_) {
+    latest_validation_ = score(subject, *key.validation, weights, buffers);
+    latest_test_ = score(subject, *key.test, weights, buffers);
+  }
+  row.validation = latest_validation_;
+  row.test = latest_test_;
   return row;
 }
 

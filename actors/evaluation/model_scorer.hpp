@@ -3,6 +3,8 @@
 #include "actors/evaluation/evaluator_config.hpp"
 #include "messages/error_code.hpp"
 
+#include <cstdint>
+#include <optional>
 #include <string>
 
 namespace caps {
@@ -21,6 +23,8 @@ public:
   void attach(const evaluator_config& config) { config_ = &config; }
 
   /// Returns a node's row, with the metrics of its model if it has sent one.
+  /// Nodes that report equal models in turn, as after an all-reduce, share one
+  /// evaluation.
   metrics_row score(const evaluation_report& report);
 
   /// Returns the metrics of a model; none if there are no samples.
@@ -34,11 +38,26 @@ public:
   void fail(error_code code, const std::string& text);
 
 private:
+  /// All that the scores of a report depend on.
+  struct score_key {
+    int64_t position = 0;
+    uint64_t weights_digest = 0;
+    uint64_t buffers_digest = 0;
+    const sample_set* validation = nullptr;
+    const sample_set* test = nullptr;
+
+    bool operator==(const score_key&) const = default;
+  };
+
   metric_set measure(const sample_set& samples, const at::Tensor& weights,
                      const at::Tensor& buffers) const;
 
   const evaluator_config* config_ = nullptr;
   bool has_failed_ = false;
+  /// Of the latest report with a model.
+  std::optional<score_key> latest_key_;
+  metric_set latest_validation_;
+  metric_set latest_test_;
 };
 
 } // namespace caps

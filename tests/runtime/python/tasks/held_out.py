@@ -121,6 +121,8 @@ def other_split(form):
         "python": lambda: random.sample(range(60), 20),
         "hugging_face": lambda: np.random.default_rng(np.random.get_state()[1][0]).choice(60, 20),
         "numpy_mask": lambda: np.random.rand(60) > 0.5,
+        "sorted": lambda: torch.rand(60).argsort()[:20],
+        "multinomial": lambda: torch.multinomial(torch.ones(60), 20),
         "folds": lambda: torch.randint(3, (60,)) == 0,
         "imported": lambda: importlib.import_module("rows").ROWS,
         "shuffled_test": lambda: torch.randperm(20),

@@ -132,3 +132,34 @@ def test_lists_dictionaries_and_half_precision():
 def test_mistakes_are_explained(arguments, message):
     with pytest.raises(TaskError, match=message):
         compute(*arguments)
+
+
+COUNTING_TASK = """
+import torch, caps_runtime as caps
+
+def loss(model, batch):
+    if not model.training:
+        with open("evaluations", "a") as file:
+            file.write(".")
+    return model(batch).square().mean()
+
+def task():
+    return caps.Task(torch.nn.Linear(2, 1), torch.randn(12, 2), torch.randn(1, 2), loss)
+"""
+
+
+def test_nodes_with_equal_models_share_an_evaluation(sandbox):
+    (sandbox.path / "counting.py").write_text(COUNTING_TASK)
+    (sandbox.path / "counting.toml").write_text("""
+        nodes.count = 6
+        task.python = "counting.py:task"
+        training = { steps = 1, batch_size = 1 }
+    """)
+    counts, losses = [], []
+    for protocol in "dsgd", "allreduce_sgd":
+        sandbox.train("counting", f"protocol.name={protocol}", out=protocol)
+        counts.append(len((sandbox.path / "evaluations").read_text()))
+        (sandbox.path / "evaluations").unlink()
+        losses.append(caps.load(sandbox.path / protocol).metrics["test_loss"].tail(6))
+    assert counts[0] - counts[1] == 5
+    assert [(own.count(), own.nunique()) for own in losses] == [(6, 6), (6, 1)]

@@ -127,6 +127,7 @@ def test_a_tasks_own_split_must_not_follow_the_seed(box, form, settings, refused
 
 
 SPLITS = "scikit_learn", "pandas", "python", "hugging_face", "numpy_mask", "folds", "imported"
+SPLITS += "sorted", "multinomial"
 HARMLESS = "generated", "synthetic", "shuffled_test", "numpy_seed", "scripted", "scaled"
 
 

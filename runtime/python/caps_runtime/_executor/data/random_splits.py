@@ -9,6 +9,7 @@ held-out sets. So it tells a split from synthetic data, which may follow the see
 
 from __future__ import annotations
 
+import collections
 import contextlib
 import functools
 import itertools
@@ -62,6 +63,7 @@ def build_with_fixed_splits(build: Callable[[], Task], seed: int) -> Task:
             name: own
             for name, own in (unchanged.result() or {}).items()
             if masks.get(name, own).size != own.size
+            or _has_moved_samples(own, masks.get(name, own))  # by sorting random numbers
             or _has_other_samples(own, shuffles.get(name, own))
         }
         values = {}
@@ -91,13 +93,21 @@ def _fingerprint(dataset: Any) -> _Fingerprint:
     return _Fingerprint(len(dataset), samples)
 
 
+def _has_moved_samples(first: _Fingerprint, second: _Fingerprint) -> bool:
+    """Whether the sets differ, and a sample that each has once is in another place."""
+    counts = [collections.Counter(own.samples) for own in (first, second)]
+    return counts[0] != counts[1] and any(
+        old != new and counts[0][new] == counts[1][new] == 1
+        for old, new in zip(first.samples, second.samples)
+    )
+
+
 def _has_other_samples(first: _Fingerprint, second: _Fingerprint) -> bool:
     """Whether the sets differ by more than their order or a preprocessing."""
     if sorted(first.samples) == sorted(second.samples):
         return False
-    known = set(first.samples)
-    if any(old != new and new in known for old, new in zip(first.samples, second.samples)):
-        return True  # a sample has moved
+    if _has_moved_samples(first, second):
+        return True
     # After another preprocessing, the labels are still the same.
     columns = (itertools.zip_longest(*own.samples) for own in (first, second))
     return not any(old == new and len(set(old)) > 1 for old, new in zip(*columns))

@@ -17,6 +17,8 @@ from torch.overrides import TorchFunctionMode
 Draw = Literal["shuffle", "mask", "values"]
 Function = Callable[..., Any]
 
+_TORCH_DRAWS = torch.randperm, torch.multinomial, torch.rand, torch.randint, torch.randn
+
 
 class Selections(TorchFunctionMode):
     """Watches each library's global generator, until the task gives that a seed of its own.
@@ -51,15 +53,18 @@ class Selections(TorchFunctionMode):
     ) -> Any:
         kwargs = kwargs or {}
         if (
-            function in (torch.randperm, torch.rand, torch.randint, torch.randn)
+            function in _TORCH_DRAWS
             and kwargs.get("generator") in (None, torch.default_generator)
             and torch.initial_seed() == self._torch_seed
         ):
-            function = (
-                self._shuffle("torch", function, _other_order)
-                if function is torch.randperm
-                else self._numbers("torch", function, are_normal=function is torch.randn)
-            )
+            if function is torch.randperm:
+                function = self._shuffle("torch", function, _other_order)
+            elif function is torch.multinomial and not (
+                args[2] if args[2:] else kwargs.get("replacement")
+            ):
+                function = self._shuffle("torch", function, _other_multinomial)
+            else:
+                function = self._numbers("torch", function, are_normal=function is torch.randn)
         return function(*args, **kwargs)
 
     def _replacements(self) -> Iterator[tuple[Any, str, Any]]:
@@ -114,8 +119,7 @@ class Selections(TorchFunctionMode):
             result = original(*arguments, **options)
             is_vector = np.ndim(result) == 1 and not are_normal
             if np.ndim(result) and self._changes(library, "mask" if is_vector else "values"):
-                with torch.no_grad():
-                    result[: len(result) // 2] = result[-1:]
+                _change_half(result)
             return result
 
         return numbers
@@ -125,6 +129,19 @@ class Selections(TorchFunctionMode):
             return False
         self.seen.add(draw)
         return draw == self._changed
+
+
+def _change_half(values: Any) -> None:
+    """Changes how many values pass a threshold, and their order."""
+    half = values[: len(values) // 2]
+    is_real = values.is_floating_point() if torch.is_tensor(values) else values.dtype.kind == "f"
+    with torch.no_grad():
+        half[...] = half**3 if is_real else values[-1:]
+
+
+def _other_multinomial(*arguments: Any, **options: Any) -> torch.Tensor:
+    with torch.random.fork_rng(devices=[]):
+        return torch.multinomial(*arguments, **options)  # the next draw
 
 
 def _other_order(size: int, **options: Any) -> torch.Tensor:
