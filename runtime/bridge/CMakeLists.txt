@@ -46,7 +46,7 @@ set(archive ${CMAKE_CURRENT_BINARY_DIR}/executor_archive.cpp)
 set(executor_files
   __init__.py devices.py errors.py linux.py names.py
   data/__init__.py data/augmentation.py data/datasets.py data/loader.py
-  data/random_splits.py
+  data/random_splits.py data/set_fingerprints.py
   data/overlap.py data/prefetch.py data/samplers.py data/shard_checks.py
   data/streams.py
   evaluation/__init__.py evaluation/accumulator.py
@@ -80,7 +80,7 @@ set(executor_files
   user_code/__init__.py user_code/generators.py user_code/hidden_state.py
   user_code/loading.py user_code/read_log.py user_code/reproducibility.py
   user_code/sources.py user_code/adaptive_pooling.py user_code/determinism.py
-  user_code/embedding.py user_code/selections.py user_code/side_process.py)
+  user_code/embedding.py user_code/side_process.py)
 list(TRANSFORM executor_files PREPEND _executor/)
 set(patch_files
   __init__.py bypasses.py child/__init__.py child/sitecustomize.py clocks.py

@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import contextlib
 import ctypes
+import errno
 import fcntl
 import functools
 import mmap
@@ -16,9 +17,17 @@ import os
 import resource
 import signal
 import stat
+import struct
 import sys
 
 _PR_SET_PDEATHSIG = 1
+_PR_SET_SECCOMP, _SECCOMP_MODE_FILTER, _PR_SET_NO_NEW_PRIVS = 22, 2, 38
+
+#: System calls of x86-64: truncate, rename, mkdir, rmdir, creat, link, unlink, symlink, mkdirat,
+#: unlinkat, renameat, linkat, symlinkat, renameat2 and openat2.
+_FILE_CHANGING_CALLS = 76, 82, 83, 84, 85, 86, 87, 88, 258, 263, 264, 265, 266, 316, 437
+#: open and openat, with the place of their flags in `struct seccomp_data`.
+_OPENING_CALLS = {2: 24, 257: 32}
 _MADV_POPULATE_READ = 22
 #: Each page has a 64-bit entry in /proc/PID/pagemap, whose top byte holds flags. With these values
 #: of that byte, the page has no private copy: it is neither present (0x80) nor swapped (0x40), or
@@ -39,6 +48,30 @@ def die_with_parent(parent: int, by: signal.Signals) -> None:
     # The parent may have died before the request, in which case no signal would come.
     if os.getppid() != parent:
         os._exit(1)
+
+
+def forbid_new_file_contents() -> None:
+    """Keeps this thread and its children from creating, replacing, extending or removing files.
+
+    These calls then fail as on a read-only disk. Devices, such as a GPU, can still be opened.
+    Raises OSError if the kernel has no seccomp filters.
+    """
+    load, jump_if_equal, jump_if_any, answer = 0x20, 0x15, 0x45, 0x06
+    allow, refuse = (answer, 0, 0, 0x7FFF0000), (answer, 0, 0, 0x50000 | errno.EROFS)
+    program = [(load, 0, 0, 0)]
+    for call in _FILE_CHANGING_CALLS:
+        program += [(jump_if_equal, 0, 1, call), refuse]
+    for call, flags_offset in _OPENING_CALLS.items():
+        test = jump_if_any, 0, 1, os.O_CREAT | os.O_TRUNC | os.O_APPEND
+        program += [(jump_if_equal, 0, 4, call), (load, 0, 0, flags_offset), test, refuse, allow]
+    program.append(allow)
+    code = ctypes.create_string_buffer(b"".join(struct.pack("HBBI", *line) for line in program))
+    header = struct.pack("HP", len(program), ctypes.addressof(code))
+    prctl, zero = ctypes.CDLL(None, use_errno=True).prctl, ctypes.c_ulong(0)
+    if prctl(_PR_SET_NO_NEW_PRIVS, ctypes.c_ulong(1), zero, zero, zero) or prctl(
+        _PR_SET_SECCOMP, ctypes.c_ulong(_SECCOMP_MODE_FILTER), header
+    ):
+        raise OSError(ctypes.get_errno(), "cannot install a seccomp filter")
 
 
 def survive_sigterm() -> None:

@@ -103,7 +103,6 @@ def other_split(form):
     if form == "scripted":
         torch.jit.script(noisy)(torch.rand(3))
     if form == "imported":
-        Path("rows.py").write_text("import torch\nROWS = torch.randperm(60)[:20]")
         sys.path.insert(0, ".")
     if form == "generated":  # and only the order of the training samples is random
         test = torch.rand(9) + torch.from_numpy(np.random.rand(9) + np.random.choice(5, 9)).float()
@@ -113,16 +112,23 @@ def other_split(form):
         test = TensorDataset(values[:20] / scale, torch.arange(20) % 3)
         train = TensorDataset(values[20:] / scale, torch.arange(40) % 3)
         return caps.Task(model, train, test, lambda own, batch: loss(own, batch[0]))
+    if form == "clients":  # they get random parts of a separate test set
+        shares = random_split(-values, [15] * 4)
+        return caps.Task(model, values, lambda node: shares[node], loss)
+    if form == "large":  # too large to read
+        train, test = random_split(torch.arange(30_000.0), [0.9, 0.1])
+        return caps.Task(model, train, Doubled(test), loss)
     rows = {
         "synthetic": lambda: torch.randperm(60)[:20],
         "numpy_seed": lambda: np.random.permutation(60)[:20],
         "scikit_learn": lambda: np.random.mtrand._rand.permutation(60)[:20],  # as it does
         "pandas": lambda: pd.Series(range(60)).sample(20).tolist(),
         "python": lambda: random.sample(range(60), 20),
-        "hugging_face": lambda: np.random.default_rng(np.random.get_state()[1][0]).choice(60, 20),
+        "derived_seed": lambda: np.random.default_rng(np.random.randint(99)).permutation(60)[:20],
         "numpy_mask": lambda: np.random.rand(60) > 0.5,
         "sorted": lambda: torch.rand(60).argsort()[:20],
         "multinomial": lambda: torch.multinomial(torch.ones(60), 20),
+        "each_row": lambda: np.array([np.random.rand() < 0.3 for _ in range(60)]),
         "folds": lambda: torch.randint(3, (60,)) == 0,
         "imported": lambda: importlib.import_module("rows").ROWS,
         "shuffled_test": lambda: torch.randperm(20),
@@ -130,12 +136,14 @@ def other_split(form):
     }[form]()
     test = values[rows]
     train = values[~torch.isin(values, test)]
-    return caps.Task(model, train / train.std(), test, loss)
+    return caps.Task(model, train / train.std(), test / train.std(), loss)
 
 
-def cached():
-    np.save("rows.npy", np.random.permutation(60).astype(np.float32))
-    return caps.Task(nn.Linear(1, 1), np.load("rows.npy", mmap_mode="r"), -torch.arange(5.0), loss)
+def cached(folder):
+    Path(folder).mkdir(exist_ok=True)
+    for row in np.random.permutation(60)[:20]:
+        torch.save(torch.tensor(float(row)), f"{folder}/{row}.pt")
+    return caps.Task(nn.Linear(1, 1), torch.arange(9.0), -torch.arange(5.0), loss)
 
 
 def episodes():

@@ -126,25 +126,27 @@ def test_a_tasks_own_split_must_not_follow_the_seed(box, form, settings, refused
     assert not refused or f"{refused} comes from a random split" in output
 
 
-SPLITS = "scikit_learn", "pandas", "python", "hugging_face", "numpy_mask", "folds", "imported"
-SPLITS += "sorted", "multinomial"
-HARMLESS = "generated", "synthetic", "shuffled_test", "numpy_seed", "scripted", "scaled"
+SPLITS = "scikit_learn", "pandas", "python", "derived_seed", "numpy_mask", "folds", "imported"
+SPLITS += "sorted", "multinomial", "each_row", "large"
+HARMLESS = "generated", "synthetic", "shuffled_test", "numpy_seed", "scripted", "scaled", "clients"
 
 
 @pytest.mark.parametrize("form", [*SPLITS, *HARMLESS])
 def test_other_ways_to_split_must_not_follow_the_seed_either(box, form):
+    (box.path / "rows.py").write_text("import torch\nROWS = torch.randperm(60)[:20]")
     task = f"task={{python='held_out.py:other_split', options.form='{form}'}}"
     output = box.train("task", task, "seed=2", code=2 if form in SPLITS else 0)
     assert ("Task.test comes from a random split" in output) == (form in SPLITS)
 
 
-def test_the_check_of_splits_leaves_a_tasks_files_as_they_were(box):
-    for out, split_seed in ("checked", 1), ("unchecked", 2):
-        settings = "task.python=held_out.py:cached", "seed=2", f"data.split_seed={split_seed}"
-        box.train("task", *settings, out=out)
-    assert (
-        summary(box, "checked")["mean_train_loss"] == summary(box, "unchecked")["mean_train_loss"]
+def test_the_check_of_splits_writes_no_files(box):
+    for folder, split_seed in ("checked", 1), ("unchecked", 2):
+        task = f"task={{python='held_out.py:cached', options.folder='{folder}'}}"
+        box.train("task", task, "seed=2", f"data.split_seed={split_seed}", out=f"{folder}-run")
+    checked, unchecked = (
+        {x.name for x in (box.path / y).iterdir()} for y in ("checked", "unchecked")
     )
+    assert len(checked) == 20 and checked == unchecked
 
 
 def test_a_run_that_was_stored_without_the_key_keeps_its_split(box):

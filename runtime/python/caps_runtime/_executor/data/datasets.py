@@ -85,10 +85,15 @@ def open_splits(
     return splits, warnings
 
 
-def held_out_sets(task: Task) -> dict[str, Any]:
-    """Returns the test and validation sets that the task has; of per-node ones, that of node 0."""
-    sources = {"test": task.test, "validation": task.validation}
-    return {name: _parts(name, own, 1)[0][0] for name, own in sources.items() if own is not None}
+def datasets_of(task: Task, settings: Settings) -> dict[str, list[Any]]:
+    """Builds the datasets of each set that the task has, except for streams and private data."""
+    train = None if settings.node_sizes else task.train
+    sources = {"train": train, "test": task.test, "validation": task.validation}
+    return {
+        name: [part for part in _parts(name, source, settings.nodes)[0] if not is_stream(part)]
+        for name, source in sources.items()
+        if source is not None
+    }
 
 
 def has_whole_samples(task: Task, train: Split | PrivateSplit | StreamSplit) -> bool:

@@ -532,7 +532,7 @@ class Executor(RequestHandler):
             seed_generators(self._settings.seed)
             return load()
 
-        task = build_with_fixed_splits(load, self._settings.seed) if checks_splits else build()
+        task = build_with_fixed_splits(load, self._settings) if checks_splits else build()
         if not is_prepared_by_opacus(task.model):
             return task
         # The runtime does DP-SGD itself. Build the task again to capture its settings for Opacus.

@@ -1,10 +1,11 @@
-"""Runs a function in a copy of this process, so that it has no effects here."""
+"""Runs a function in a copy of this process, which can change neither this one nor its files."""
 
 from __future__ import annotations
 
 import multiprocessing
 import os
 import signal
+import tempfile
 import warnings
 from collections.abc import Callable
 from typing import Self
@@ -26,6 +27,8 @@ class SideProcess[T]:
                 for stream in 1, 2:
                     os.dup2(os.open(os.devnull, os.O_WRONLY), stream)
                 child.recv()
+                tempfile.gettempdir()  # its first call writes a file
+                linux.forbid_new_file_contents()
                 child.send(function())
             finally:
                 os._exit(0)
