@@ -98,6 +98,8 @@ def other_split(form):
     values, model = torch.arange(60.0), nn.Linear(1, 1)
     if form == "numpy_seed":
         np.random.seed(2)
+    if form == "python_seed":
+        random.seed(2)
     if form == "synthetic":
         values = torch.randn(60)
     if form == "scripted":
@@ -129,6 +131,9 @@ def other_split(form):
         "sorted": lambda: torch.rand(60).argsort()[:20],
         "multinomial": lambda: torch.multinomial(torch.ones(60), 20),
         "each_row": lambda: np.array([np.random.rand() < 0.3 for _ in range(60)]),
+        "permutation": lambda: np.random.permutation(60)[:20],
+        "python_seed": lambda: random.sample(range(60), 20),
+        "torch_mask": lambda: torch.rand(60) > 0.5,
         "folds": lambda: torch.randint(3, (60,)) == 0,
         "imported": lambda: importlib.import_module("rows").ROWS,
         "shuffled_test": lambda: torch.randperm(20),

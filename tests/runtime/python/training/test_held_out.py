@@ -127,8 +127,9 @@ def test_a_tasks_own_split_must_not_follow_the_seed(box, form, settings, refused
 
 
 SPLITS = "scikit_learn", "pandas", "python", "derived_seed", "numpy_mask", "folds", "imported"
-SPLITS += "sorted", "multinomial", "each_row", "large"
+SPLITS += "sorted", "multinomial", "each_row", "large", "permutation", "torch_mask"
 HARMLESS = "generated", "synthetic", "shuffled_test", "numpy_seed", "scripted", "scaled", "clients"
+HARMLESS += ("python_seed",)
 
 
 @pytest.mark.parametrize("form", [*SPLITS, *HARMLESS])

@@ -35,21 +35,23 @@ class Fingerprint:
     """Describes the sets of a task by the indices of their subsets, and by their values."""
 
     def __init__(self, sets: Sets) -> None:
-        self._held_out = [name for name in sets if name != "train"]
-        self._indices = {name: _indices_by_source(parts) for name, parts in sets.items()}
+        self._held_out = {name: _indices_by_source(sets[name]) for name in sets if name != "train"}
+        #: The training indices by the size of their source, which may have other transforms.
+        self._trained: dict[int, set[int]] = collections.defaultdict(set)
+        for dataset, indices in subsets_in(sets.get("train", ())):
+            self._trained[len(dataset)].update(indices.tolist())
         self._values: dict[str, np.ndarray] = {}
         with contextlib.suppress(ValueError):  # too many samples, or some with other fields
             self._values = _standardized(sets)
 
     def redrawn_set(self, other: Fingerprint) -> str | None:
         """Names a held-out set for which `other` has selected different ones of the samples."""
-        for name in self._held_out:
-            for source, indices in self._indices[name].items():
-                # The training set may have the same source with other transforms.
+        for name, subsets in self._held_out.items():
+            for source, indices in subsets.items():
                 if (
-                    source in other._indices.get(name, {})
-                    and indices & other._trained(source.size)
-                    and not indices & self._trained(source.size)
+                    source in other._held_out.get(name, {})
+                    and indices & other._trained[source.size]
+                    and not indices & self._trained[source.size]
                 ):
                     return name
         if not (self._values and self._values.keys() == other._values.keys()):
@@ -58,11 +60,6 @@ class Fingerprint:
             return None
         changed = (x for x in self._held_out if not _are_same(self._values[x], other._values[x]))
         return next(changed, None)
-
-    def _trained(self, size: int) -> set[int]:
-        """Returns the training indices into sources of that size."""
-        subsets = self._indices.get("train", {}).items()
-        return set().union(*(indices for source, indices in subsets if source.size == size))
 
 
 def _are_same(first: np.ndarray, second: np.ndarray) -> bool:
@@ -79,7 +76,7 @@ def _indices_by_source(parts: Sequence[Any]) -> dict[_Source, set[int]]:
     """Returns the indices that the subsets in `parts` use."""
     sources: dict[int, _Source] = {}
     result = collections.defaultdict(set)
-    for dataset, indices in _subsets(parts, set()):
+    for dataset, indices in subsets_in(parts):
         if id(dataset) not in sources:
             places = np.linspace(0, len(dataset) - 1, _PROBES, dtype=int).tolist()
             sources[id(dataset)] = _Source(
@@ -89,8 +86,11 @@ def _indices_by_source(parts: Sequence[Any]) -> dict[_Source, set[int]]:
     return dict(result)
 
 
-def _subsets(datasets: Iterable[Any], seen: set[int]) -> Iterator[tuple[Any, np.ndarray]]:
+def subsets_in(
+    datasets: Iterable[Any], seen: set[int] | None = None
+) -> Iterator[tuple[Any, np.ndarray]]:
     """Yields the source and indices of each subset in `datasets`, or within those that wrap one."""
+    seen = set() if seen is None else seen
     for dataset in datasets:
         if id(dataset) in seen:
             continue
@@ -102,10 +102,12 @@ def _subsets(datasets: Iterable[Any], seen: set[int]) -> Iterator[tuple[Any, np.
                 source = source.dataset
             yield source, indices
         elif isinstance(dataset, ConcatDataset):
-            yield from _subsets(dataset.datasets, seen)
+            yield from subsets_in(dataset.datasets, seen)
         else:
             members = getattr(dataset, "__dict__", {}).values()
-            yield from _subsets([member for member in members if isinstance(member, Dataset)], seen)
+            yield from subsets_in(
+                [member for member in members if isinstance(member, Dataset)], seen
+            )
 
 
 def _standardized(sets: Sets) -> dict[str, np.ndarray]:

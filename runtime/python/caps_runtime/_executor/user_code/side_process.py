@@ -1,4 +1,4 @@
-"""Runs a function in a copy of this process, which can change neither this one nor its files."""
+"""Runs a function in a copy of this process, which cannot create or replace files."""
 
 from __future__ import annotations
 
