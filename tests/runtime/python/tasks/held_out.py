@@ -78,7 +78,9 @@ class Doubled(torch.utils.data.Dataset):
 
 def own_split(form):
     values, model = torch.arange(30.0), nn.Linear(1, 1)
-    if form == "own_seed":
+    if form.startswith("writes"):
+        Path("notes.txt").write_text(form)
+    if form.endswith("own_seed"):
         torch.manual_seed(0)
     generator = {"generator": torch.Generator().manual_seed(2)} if form == "own_generator" else {}
     parts = random_split(values, [10] * 3, **generator)

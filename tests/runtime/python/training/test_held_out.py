@@ -117,6 +117,8 @@ def test_only_the_fraction_decides_the_split_of_a_text(box):
         ("own_generator", ["seed=2"], None),
         ("own_seed", ["seed=2"], None),
         ("own_seed", ["seed=0"], None),
+        ("writes", ["seed=2"], "Task.test"),
+        ("writes_own_seed", ["seed=2"], None),
         ("shards", ["seed=2"], None),
     ],
 )

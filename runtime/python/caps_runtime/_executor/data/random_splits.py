@@ -4,7 +4,8 @@ Each seed would have another test set, which overlaps the training sets of the o
 task another seed instead would change the split of existing weights.
 
 The check builds the task with two seeds, in processes that cannot write files. It refuses only if
-both builds have the same samples, but hold out different ones. Synthetic data thus passes.
+both builds have the same samples, but hold out different ones. Synthetic data thus passes. If
+those builds fail, it still recognizes a subset that is a part of one of torch's shuffles.
 """
 
 from __future__ import annotations
@@ -24,7 +25,7 @@ from ..transport.task_wire import Settings
 from ..user_code.reproducibility import digest, seed_generators
 from ..user_code.side_process import SideProcess
 from .datasets import datasets_of
-from .set_fingerprints import Fingerprint
+from .set_fingerprints import Fingerprint, subsets_in
 
 #: The initialization of a layer uses none of these.
 _SELECTING = torch.randperm, torch.multinomial, torch.rand, torch.randint, torch.bernoulli
@@ -33,15 +34,35 @@ _SELECTING = torch.randperm, torch.multinomial, torch.rand, torch.randint, torch
 class _TorchDraws(TorchFunctionMode):
     """Notices a draw from the global generator that may select samples."""
 
-    has_drawn = False
+    def __init__(self) -> None:
+        super().__init__()
+        self.has_drawn = False
+        self._seed = torch.initial_seed()
+        self._shuffles: list[np.ndarray] = []
 
     def __torch_function__(
         self, function: Callable[..., Any], types: Any, args: Sequence[Any] = (), kwargs: Any = None
     ) -> Any:
         kwargs = kwargs or {}
+        result = function(*args, **kwargs)
         if function in _SELECTING and kwargs.get("generator") in (None, torch.default_generator):
             self.has_drawn = True
-        return function(*args, **kwargs)
+            if function is torch.randperm and torch.initial_seed() == self._seed:
+                self._shuffles.append(np.array(result.tolist()))
+        return result
+
+    def shuffled_set(self, task: Task) -> str | None:
+        """Names a held-out set with a subset that is a part of a shuffle, as from random_split."""
+        for name, dataset in ("test", task.test), ("validation", task.validation):
+            if any(
+                np.array_equal(order[start : start + len(indices)], indices)
+                for source, indices in subsets_in([dataset])
+                for order in self._shuffles
+                if len(source) == len(order) > len(indices) > 0
+                for start in np.flatnonzero(order == indices[0])
+            ):
+                return name
+        return None
 
 
 def build_with_fixed_splits(build: Callable[[], Task], settings: Settings) -> Task:
@@ -62,9 +83,9 @@ def build_with_fixed_splits(build: Callable[[], Task], settings: Settings) -> Ta
             task = build()
         if not draws.has_drawn and digest(random.getstate(), np.random.get_state()) == before:
             return task
-        if (other := reseeded.result()) is None or (own := repeated.result()) is None:
-            return task
-    if name := own.redrawn_set(other):
+        other = reseeded.result()
+        own = other and repeated.result()
+    if name := own.redrawn_set(other) if own and other else draws.shuffled_set(task):
         raise TaskError(
             f"Task.{name} comes from a random split that follows the run's seed, so other seeds "
             "train on its samples; give the split a seed of its own, such as "
