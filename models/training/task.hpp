@@ -263,6 +263,8 @@ struct loaded_task {
   task_validation_set validation{};
   /// The batch size that has proven safe for evaluations; 0 if none was tried.
   int64_t evaluation_batch_size = 0;
+  /// Whether the task may have selected its held-out sets with the run's seed.
+  bool has_unchecked_split = false;
 };
 
 } // namespace caps

@@ -470,9 +470,7 @@ void add_weight_writers(const run_plan& plan, const report_options& options,
   const auto& out = options.out;
   auto run_metadata = data_metadata(plan);
   run_metadata["scenario"] = plan.scenario.name;
-  if (run_metadata.contains(data_digest_key)
-      && plan.scenario.task.python.empty())
-    run_metadata.merge(split_metadata(plan.scenario));
+  add_split_metadata(run_metadata, plan);
   if (plan.facts.has_weights)
     all.watch(all.add<weight_files>(plan, out, run_metadata));
   if (intervals_of(plan).checkpoint > 0 || plan.scenario.checkpoint_best)

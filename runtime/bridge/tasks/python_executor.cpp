@@ -52,7 +52,9 @@ python_executor::python_executor(const python_executor_config& config,
       std::make_unique<executor_channel>(
         embeddable_python{loaded_.python_program, loaded_.python_library},
         config.sources));
+    auto has_unchecked_split = loaded_.has_unchecked_split;
     loaded_ = channel_->call_while_active(load, timeout_);
+    loaded_.has_unchecked_split = has_unchecked_split; // checked only once
     device_ = c10::Device{loaded_.device};
     heap_ = std::make_shared<device_heap>(device_);
   }

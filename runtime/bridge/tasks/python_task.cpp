@@ -238,7 +238,8 @@ std::string inline_table_to_json(const std::string& text) {
   return result.str();
 }
 
-python_executor_config task_executor_config(const scenario& scenario) {
+python_executor_config task_executor_config(const scenario& scenario,
+                                            bool has_other_seed) {
   auto servers = scenario.protocol.factory()->servers();
   auto splits_optimizer = servers.servers > 1 || scenario.tensors != "{}";
   task_wire::holdout_checks holdouts;
@@ -246,7 +247,7 @@ python_executor_config task_executor_config(const scenario& scenario) {
     holdouts
       = {.takes_validation = scenario.validation > 0 || scenario.folds > 0,
          .takes_tests = scenario.client_holdout > 0,
-         .has_other_seed = scenario.seed != scenario.split_seed};
+         .has_other_seed = has_other_seed};
   return {.settings = {.seed = scenario.seed,
                        .nodes = scenario.nodes,
                        .batch_size = scenario.batch_size,
@@ -273,9 +274,9 @@ python_executor_config task_executor_config(const scenario& scenario) {
 
 } // namespace
 
-loaded_task start_python_task(const scenario& scenario) {
+loaded_task start_python_task(const scenario& scenario, bool has_other_seed) {
   // The first executor describes the task and provides the initial model.
-  auto config = task_executor_config(scenario);
+  auto config = task_executor_config(scenario, has_other_seed);
   std::unique_ptr<python_executor> first;
   heap_model start;
   retry_on_executor_exit([&] {
@@ -283,6 +284,7 @@ loaded_task start_python_task(const scenario& scenario) {
     start = first->fetch_model();
   });
   auto description = first->description();
+  auto has_unchecked_split = first->loaded().has_unchecked_split;
   std::optional<task_gpu> gpu;
   if (first->is_embedded())
     gpu = {c10::Device{first->loaded().device}, first->loaded().free_bytes};
@@ -292,6 +294,7 @@ loaded_task start_python_task(const scenario& scenario) {
   loaded_task result{model, {}, description.dtype == at::kDouble};
   std::shared_ptr<python_executor_pool> pool{model, &model->pool()};
   result.optimizers = python_optimizers(pool);
+  result.has_unchecked_split = has_unchecked_split;
   if (const auto& own = description.privacy)
     result.privacy = {own->noise_multiplier, own->clip_norm,
                       own->target_epsilon, own->delta};

@@ -29,8 +29,8 @@ struct holdout_checks {
   /// which then must not be augmented.
   bool takes_validation = false;
   bool takes_tests = false;
-  /// Whether the run's seed differs from `data.split_seed`, and so must not
-  /// select the task's own sets.
+  /// Whether the run's seed differs from `data.split_seed` or from that of the
+  /// initial weights, and so must not select the task's own sets.
   bool has_other_seed = false;
 };
 
@@ -76,6 +76,8 @@ struct loaded {
   /// within the runtime's process, on this libpython.
   std::string python_library{};
   std::string python_program{};
+  /// Whether the check for `has_other_seed` had no result.
+  bool has_unchecked_split = false;
 };
 
 /// The first request: builds the model and the datasets.

@@ -15,16 +15,12 @@
 
 namespace caps {
 
-namespace {
-
 std::string split_digest(const std::shared_ptr<const dataset>& split,
-                         const std::vector<int64_t>& clients = {}) {
+                         const std::vector<int64_t>& clients) {
   auto result = split != nullptr ? split->digest() : 0;
   return checksum_text(
     clients.empty() ? result : hash_ranges(std::array{result}, clients));
 }
-
-} // namespace
 
 std::string data_digest(const dataset_pair& data) {
   return fmt::format("{}-{}", split_digest(data.train, data.clients.train),

@@ -21,8 +21,9 @@ inline constexpr auto preprocessing_key = "preprocessing";
 /// The hexadecimal digests of the two splits, as "TRAIN-TEST".
 inline constexpr auto data_digest_key = "data_digest";
 
-/// In a weights file, the `scenario::held_out_seed` of a dataset's files.
-inline constexpr auto split_seed_key = "split_seed";
+/// Returns one half of the value of `data_digest_key`; `split` may be null.
+std::string split_digest(const std::shared_ptr<const dataset>& split,
+                         const std::vector<int64_t>& clients = {});
 
 /// Returns the value of `data_digest_key`.
 std::string data_digest(const dataset_pair& data);

@@ -114,8 +114,7 @@ dataset_pair load_scenario_data(const scenario& scenario,
       [&](int64_t size) { return validation_split(scenario, size).train; },
       scenario.dtype == "float64" ? at::kDouble : at::kFloat};
     auto data = read_scenario_data(scenario, source);
-    if (source.saved != nullptr)
-      check_split_of_weights(scenario, source, data);
+    check_split_of_weights(scenario, source, data);
     return data;
   });
 }
@@ -174,11 +173,17 @@ loaded_task load_whole_task(const scenario& scenario,
       if (!is_torch_archive(scenario.init_from))
         verify_safetensors(scenario.init_from, checksums::verified_if_present);
     });
-  return locations.locate("task.python", [&] {
+  auto result = locations.locate("task.python", [&] {
     if (auto file = entry_point_file(scenario.task.python); !file.empty())
       scenario.sources->check(file, scenario.task.digest, "a Python file");
-    return start_python_task(scenario);
+    return start_python_task(scenario, scenario.seed != scenario.split_seed
+                                         || continues_other_seed(scenario));
   });
+  if (result.has_unchecked_split)
+    locations.locate("model.init_from", [&] {
+      check_task_split_of_weights(scenario, result.data);
+    });
+  return result;
 }
 
 /// Returns the initial parameters that all nodes have with `model.shared_init`.

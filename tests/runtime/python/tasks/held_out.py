@@ -119,6 +119,10 @@ def other_split(form):
     if form == "clients":  # they get random parts of a separate test set
         shares = random_split(-values, [15] * 4)
         return caps.Task(model, values, lambda node: shares[node], loss)
+    if form == "noisy_labels":
+        x, y = torch.arange(120.0).view(60, 2)[torch.randperm(60)], torch.randint(3, (60,))
+        train, test = TensorDataset(x[20:], y[20:]), TensorDataset(x[:20], y[:20])
+        return caps.Task(model, train, test, lambda own, batch: loss(own, batch[0][:, 0]))
     if form == "large":  # too large to read
         train, test = random_split(torch.arange(30_000.0), [0.9, 0.1])
         return caps.Task(model, train, Doubled(test), loss)
@@ -144,6 +148,16 @@ def other_split(form):
     test = values[rows]
     train = values[~torch.isin(values, test)]
     return caps.Task(model, train / train.std(), test / train.std(), loss)
+
+
+def unchecked_split(form, split_seed=None):
+    """The check of splits cannot compare these sets."""
+    values = torch.arange(30_000.0 if form == "large" else 60.0)
+    if form == "writes":
+        Path("notes.txt").write_text(form)
+    rows = np.random.default_rng(split_seed or np.random.randint(99)).permutation(len(values))
+    np.random.rand()
+    return caps.Task(nn.Linear(1, 1), values[rows[20:]], values[rows[:20]], loss)
 
 
 def cached(folder):

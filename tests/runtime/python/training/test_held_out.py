@@ -78,6 +78,20 @@ def test_weights_from_before_a_file_has_changed_are_refused(box, change):
     box.check("table", start, "data.split_seed=-1")
 
 
+def test_the_splits_of_all_runs_in_a_chain_count(box):
+    file = box.path / "noise.csv"
+    pd.read_csv(file).eval("x0 = x0 + 1").to_csv(box.path / "other.csv", index=False)
+    box.train("table", "training.steps=1", out="0")
+    for link in 1, 2:
+        start = f"model.init_from={link - 1}/0.safetensors"
+        box.train("table", start, "training.steps=1", "data.path=other.csv", out=str(link))
+    start = "model.init_from=2/0.safetensors"
+    box.check("table", start)
+    assert "set data.split_seed = 1" in box.train("table", start, "data.split_seed=2", code=2)
+    pd.read_csv(file)[::-1].to_csv(file, index=False)
+    assert "trained on other contents of noise.csv" in box.train("table", start, code=2)
+
+
 def test_a_larger_test_set_than_that_of_the_weights_is_refused(box):
     box.train("table", "training.steps=1", out="first")
     start = "model.init_from=first/0.safetensors"
@@ -130,6 +144,7 @@ def test_a_tasks_own_split_must_not_follow_the_seed(box, form, settings, refused
 
 SPLITS = "scikit_learn", "pandas", "python", "derived_seed", "numpy_mask", "folds", "imported"
 SPLITS += "sorted", "multinomial", "each_row", "large", "permutation", "torch_mask"
+SPLITS += ("noisy_labels",)
 HARMLESS = "generated", "synthetic", "shuffled_test", "numpy_seed", "scripted", "scaled", "clients"
 HARMLESS += ("python_seed",)
 
@@ -140,6 +155,18 @@ def test_other_ways_to_split_must_not_follow_the_seed_either(box, form):
     task = f"task={{python='held_out.py:other_split', options.form='{form}'}}"
     output = box.train("task", task, "seed=2", code=2 if form in SPLITS else 0)
     assert ("Task.test comes from a random split" in output) == (form in SPLITS)
+
+
+@pytest.mark.parametrize(("form", "first", "second"), [("writes", 1, 2), ("large", 2, 1)])
+def test_weights_are_refused_if_an_unchecked_split_has_changed(box, form, first, second):
+    task = "task.python=held_out.py:unchecked_split", f"task.options.form={form}"
+    fixed = "task.options.split_seed=5"
+    box.train("task", *task, f"seed={first}", out="drawn")
+    box.train("task", *task, fixed, f"seed={first}", out="fixed")
+    start = "model.init_from=drawn/0.safetensors"
+    assert f"set seed = {first}" in box.train("task", *task, start, f"seed={second}", code=2)
+    box.check("task", *task, start, f"seed={first}")
+    box.check("task", *task, fixed, "model.init_from=fixed/0.safetensors", f"seed={second}")
 
 
 def test_the_check_of_splits_writes_no_files(box):

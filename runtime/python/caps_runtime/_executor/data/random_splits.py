@@ -65,8 +65,11 @@ class _TorchDraws(TorchFunctionMode):
         return None
 
 
-def build_with_fixed_splits(build: Callable[[], Task], settings: Settings) -> Task:
-    """Returns what `build` does after seeding. Raises TaskError if a split follows that seed."""
+def build_with_fixed_splits(build: Callable[[], Task], settings: Settings) -> tuple[Task, bool]:
+    """Returns what `build` does after seeding, and whether a split may still follow that seed.
+
+    Raises TaskError if one does.
+    """
 
     def rebuild(seed: int) -> Fingerprint:
         seed_generators(seed)
@@ -82,7 +85,7 @@ def build_with_fixed_splits(build: Callable[[], Task], settings: Settings) -> Ta
         with (draws := _TorchDraws()):
             task = build()
         if not draws.has_drawn and digest(random.getstate(), np.random.get_state()) == before:
-            return task
+            return task, False
         other = reseeded.result()
         own = other and repeated.result()
     if name := own.redrawn_set(other) if own and other else draws.shuffled_set(task):
@@ -92,4 +95,4 @@ def build_with_fixed_splits(build: Callable[[], Task], settings: Settings) -> Ta
             "generator=torch.Generator().manual_seed(0) or random_state=0, or set "
             "data.split_seed = -1 to give each seed its own split"
         )
-    return task
+    return task, not (own and other and own.is_comparable(other))

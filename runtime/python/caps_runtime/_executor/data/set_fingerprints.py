@@ -5,6 +5,7 @@ from __future__ import annotations
 import collections
 import contextlib
 from collections.abc import Iterable, Iterator, Mapping, Sequence
+from itertools import islice
 from typing import Any, NamedTuple
 
 import numpy as np
@@ -24,7 +25,7 @@ Sets = Mapping[str, Sequence[Any]]
 
 
 class _Source(NamedTuple):
-    """Identifies the dataset of a `Subset`."""
+    """Identifies a dataset."""
 
     size: int
     #: A digest of some samples.
@@ -40,9 +41,16 @@ class Fingerprint:
         self._trained: dict[int, set[int]] = collections.defaultdict(set)
         for dataset, indices in subsets_in(sets.get("train", ())):
             self._trained[len(dataset)].update(indices.tolist())
+        self._probes = [
+            _source_of(part) for name in self._held_out for part in islice(sets[name], _PROBES)
+        ]
         self._values: dict[str, np.ndarray] = {}
         with contextlib.suppress(ValueError):  # too many samples, or some with other fields
             self._values = _standardized(sets)
+
+    def is_comparable(self, other: Fingerprint) -> bool:
+        """Whether `redrawn_set` is sure to find a set that has changed."""
+        return bool(self._values and other._values) or self._probes == other._probes
 
     def redrawn_set(self, other: Fingerprint) -> str | None:
         """Names a held-out set for which `other` has selected different ones of the samples."""
@@ -56,10 +64,11 @@ class Fingerprint:
                     return name
         if not (self._values and self._values.keys() == other._values.keys()):
             return None
-        if not _are_same(*(np.concatenate(list(x._values.values())) for x in (self, other))):
-            return None
-        changed = (x for x in self._held_out if not _are_same(self._values[x], other._values[x]))
-        return next(changed, None)
+        for view in range(2):
+            own, theirs = ({k: v[:, view] for k, v in x._values.items()} for x in (self, other))
+            if _are_same(*(np.concatenate(list(x.values())) for x in (own, theirs))):
+                return next((x for x in self._held_out if not _are_same(own[x], theirs[x])), None)
+        return None
 
 
 def _are_same(first: np.ndarray, second: np.ndarray) -> bool:
@@ -72,16 +81,18 @@ def _read(dataset: Any, index: int) -> Any:
     return dataset[index]
 
 
+def _source_of(dataset: Any) -> _Source:
+    places = np.linspace(0, len(dataset) - 1, min(len(dataset), _PROBES), dtype=int).tolist()
+    return _Source(len(dataset), digest([_read(dataset, i) for i in places]))
+
+
 def _indices_by_source(parts: Sequence[Any]) -> dict[_Source, set[int]]:
     """Returns the indices that the subsets in `parts` use."""
     sources: dict[int, _Source] = {}
     result = collections.defaultdict(set)
     for dataset, indices in subsets_in(parts):
         if id(dataset) not in sources:
-            places = np.linspace(0, len(dataset) - 1, _PROBES, dtype=int).tolist()
-            sources[id(dataset)] = _Source(
-                len(dataset), digest([_read(dataset, i) for i in places])
-            )
+            sources[id(dataset)] = _source_of(dataset)
         result[sources[id(dataset)]].update(indices.tolist())
     return dict(result)
 
@@ -111,9 +122,10 @@ def subsets_in(
 
 
 def _standardized(sets: Sets) -> dict[str, np.ndarray]:
-    """Returns a number for each sample, which a scaler of the task does not change.
+    """Returns two numbers for each sample, which a scaler of the task does not change.
 
-    It is a fixed combination of the sample's values, after standardizing these over all sets.
+    They are fixed combinations of the sample's values, after standardizing these over all sets. The
+    second covers only the inputs, because the labels may have random noise.
     """
     parts = [part for own in sets.values() for part in own]
     reads = sum(len(part) for part in parts if type(part) is not TensorDataset)
@@ -125,7 +137,8 @@ def _standardized(sets: Sets) -> dict[str, np.ndarray]:
     weights = np.random.default_rng(0).normal(size=table.shape[1]) / np.where(
         varying, spread, np.inf
     )
-    numbers = (table - table.mean(0)) @ weights / table.shape[1] ** 0.5
+    terms = (table - table.mean(0)) * weights / table.shape[1] ** 0.5
+    numbers = np.column_stack([terms.sum(1), terms[:, :_MAX_VALUES].sum(1)])
     ends = np.cumsum([sum(map(len, own)) for own in sets.values()])
     return dict(zip(sets, np.split(numbers, ends)))
 

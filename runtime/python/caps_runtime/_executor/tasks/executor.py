@@ -108,6 +108,7 @@ class Executor(RequestHandler):
         #: From the first dry run; TorchScript fuses operations in later ones.
         self._uses: ParameterUses | None = None
         self._uses_float16 = False
+        self._has_unchecked_split = False
         #: The settings that the task has given to Opacus.
         self._privacy: dict[str, float] | None = None
         self._clipper: PerSampleClipper | None = None
@@ -148,7 +149,11 @@ class Executor(RequestHandler):
                 "handler, and so needs a process of its own"
             )
         elif library := python_library_for(task, request):
-            return wire.Loaded(python_library=library, python_program=sys.executable)
+            return wire.Loaded(
+                python_library=library,
+                python_program=sys.executable,
+                has_unchecked_split=self._has_unchecked_split,
+            )
         elif request.runtime_library:
             self._obstacle = "the program is built for another PyTorch, or Python has no libpython"
         self._objective = Objective(task, settings.autocast)
@@ -174,7 +179,9 @@ class Executor(RequestHandler):
         for split in self._splits.values() if self._memory_fd is None and not task.prefetch else ():
             if isinstance(split, Split):
                 split.keep_on(device, free_bytes // 8)
-        return wire.Loaded(str(device), count, free_bytes)
+        return wire.Loaded(
+            str(device), count, free_bytes, has_unchecked_split=self._has_unchecked_split
+        )
 
     def describe(self, _: wire.Describe) -> wire.Description:
         """Checks the task with dry runs, and returns what the runtime needs to plan the run."""
@@ -532,7 +539,9 @@ class Executor(RequestHandler):
             seed_generators(self._settings.seed)
             return load()
 
-        task = build_with_fixed_splits(load, self._settings) if checks_splits else build()
+        task, self._has_unchecked_split = (
+            build_with_fixed_splits(load, self._settings) if checks_splits else (build(), False)
+        )
         if not is_prepared_by_opacus(task.model):
             return task
         # The runtime does DP-SGD itself. Build the task again to capture its settings for Opacus.

@@ -61,6 +61,7 @@ class Loaded:
     #: If set, the task should rather run within the runtime's process, on this libpython.
     python_library: str = ""
     python_program: str = ""
+    has_unchecked_split: bool = False
 
 
 @dataclass
