@@ -314,8 +314,10 @@ void decode(const compressed_vector& compressed, bool add, double weight,
   // memory and copy the result, which for a selection is only its values.
   if (compressed.kind == compression_kind::top_k
       || compressed.kind == compression_kind::random_k) {
-    auto places = at::tensor(indices_of(compressed)).to(target.device());
-    auto values = compressed.values.to(target.options()).mul(weight);
+    auto places = at::tensor(indices_of(compressed))
+                    .to(target.device(), /*non_blocking=*/true);
+    auto values = compressed.values.to(target.options(), /*non_blocking=*/true)
+                    .mul(weight);
     (add ? target : target.zero_()).index_add_(0, places, values);
     return;
   }

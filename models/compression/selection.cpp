@@ -11,6 +11,7 @@
 #include "models/compression/packed_indices.hpp"
 #include "models/kernels/fused_pass.hpp"
 
+#include <ATen/ops/cat.h>
 #include <ATen/ops/empty.h>
 #include <ATen/ops/tensor.h>
 
@@ -22,6 +23,7 @@
 #include <cmath>
 #include <memory>
 #include <span>
+#include <tuple>
 
 namespace caps {
 
@@ -264,6 +266,22 @@ selection largest_of(std::span<const T> input, int64_t count) {
   return {packed.finish(), result.narrow(0, 0, count)};
 }
 
+/// Returns the elements at `places` and these as int32, in host memory and with
+/// one wait for the device. Negative places at the end are left out.
+std::pair<at::Tensor, at::Tensor> read_elements(const at::Tensor& input,
+                                                const at::Tensor& places) {
+  auto values = input.index_select(0, places.view(-1).clamp_min(0));
+  auto both
+    = at::cat({values.view(at::kInt), places.view(-1).to(at::kInt)}).cpu();
+  auto indices = both.slice(0, both.numel() - places.numel());
+  auto count = indices.ge(0).sum().item<int64_t>();
+  return {both.slice(0, 0, -places.numel())
+            .view(input.scalar_type())
+            .slice(0, 0, count)
+            .clone(),
+          indices.slice(0, 0, count)};
+}
+
 /// Lets the device find the elements that are at least as large as the
 /// `count`-th, so that only these reach the host, which breaks the ties.
 selection largest_on_device(const at::Tensor& input, int64_t count) {
@@ -271,9 +289,13 @@ selection largest_on_device(const at::Tensor& input, int64_t count) {
   auto keys = input.abs().view(input.scalar_type() == at::kFloat ? at::kInt
                                                                  : at::kLong);
   auto least = std::get<0>(keys.topk(count, 0, true, /*sorted=*/false)).min();
-  auto places = keys.ge(least).nonzero().view(-1);
-  auto values = input.index_select(0, places).cpu();
-  auto candidates = places.to(at::kInt).cpu();
+  // Asking for their number would be another wait, so leave room for some ties.
+  auto is_large = keys.ge(least);
+  auto room = count + count / 8 + 64;
+  auto [values, candidates]
+    = read_elements(input, is_large.nonzero_static(room));
+  if (candidates.numel() == room)
+    std::tie(values, candidates) = read_elements(input, is_large.nonzero());
   if (candidates.numel() == count)
     return {pack_indices({candidates.const_data_ptr<int32_t>(),
                           static_cast<size_t>(count)}),

@@ -21,6 +21,7 @@ PROTOCOLS = {
     "all_reduce": "{name='allreduce_sgd'}",
     "server": "{name='async_sgd'}",
     "local_steps": "{name='diloco', local_steps=4}",
+    "top_k": "{name='allreduce_sgd', compressor='top_k', ratio=0.005}",
 }
 
 
@@ -57,7 +58,7 @@ def test_no_vector_reaches_the_host_between_snapshots(name):
     models = (step["up bytes"] + step["down bytes"]) / MODEL_BYTES
     print(f"{name}: {step['up'] + step['down']} copies, {models:.3f} models, {waits} waits")
     assert 0 < models < 0.1
-    assert waits <= 1
+    assert waits <= (2 if name == "top_k" else 1)  # a selection is sent from the host
     command("replay", "long", "--verify", PLUGIN)
 
 

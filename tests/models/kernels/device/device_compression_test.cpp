@@ -119,4 +119,17 @@ TEST_CASE("top-k on a device ranks NaN highest", "[device_compression]") {
   }
 }
 
+TEST_CASE("top-k on a device breaks any number of ties as on the CPU",
+          "[device_compression]") {
+  auto type = GENERATE(at::kFloat, at::kDouble);
+  auto levels = GENERATE(1, 10, 100, 1000);
+  auto x = sine_values(2001, type).mul(levels).round();
+  for (int64_t count : {1, 51, 1000, 2001}) {
+    auto on_cpu = caps::largest_elements(x, count);
+    auto on_device = caps::largest_elements(x.to(device_to_test()), count);
+    check_same(on_device.indices, on_cpu.indices);
+    check_same(on_device.values, on_cpu.values);
+  }
+}
+
 } // namespace device_compression_test
