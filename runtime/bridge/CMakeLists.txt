@@ -54,7 +54,8 @@ set(executor_files
   evaluation/whole_set.py
   lanes/__init__.py lanes/batches.py lanes/lane.py
   lanes/pool.py lanes/purity.py lanes/steps.py
-  model/__init__.py model/adapters.py model/attributes.py model/buffers.py
+  model/__init__.py model/adapters.py model/attribute_guess.py
+  model/attributes.py model/buffers.py
   model/checkpoint.py model/guards.py model/inventory.py model/kept_views.py
   model/objective.py model/parameters.py model/parts.py model/roles.py
   model/slots.py model/vectors.py model/device_vectors.py

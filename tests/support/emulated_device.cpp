@@ -293,7 +293,8 @@ void run_on_cpu(const c10::OperatorHandle& what, torch::jit::Stack* stack) {
   // These operators synchronize, because the host needs the result's value or
   // size.
   const auto& name = what.schema().name();
-  auto waits = name == "aten::_local_scalar_dense" || name == "aten::nonzero";
+  auto waits = name == "aten::_local_scalar_dense" || name == "aten::nonzero"
+               || name == "aten::equal";
   auto first = torch::jit::peek(*stack, 0, what.schema().arguments().size());
   if (waits)
     log_action(first.toTensor().device(), "read", 0);

@@ -88,6 +88,8 @@ void python_executor_pool::attempt(slot& taken, const job_function& job) {
       if (!failed_passes.empty())
         executor->call(task_wire::skip_passes{});
       return;
+    } catch (const wrong_guess_error&) {
+      continue;
     } catch (const failed_pass_error& e) {
       // There is no limit on these repetitions: giving up would reveal how many
       // samples fail.

@@ -41,7 +41,7 @@ public:
   /// Calls `job` in its turn at an executor. If the executor exits, the
   /// job is repeated with a new one (see `retry_on_executor_exit`), so an
   /// interrupted job must leave its inputs unchanged. It is also repeated after
-  /// a `failed_pass_error`.
+  /// a `failed_pass_error` or a `wrong_guess_error`.
   ///
   /// Once a job has ended with `executor_lost_error`, later jobs of the same
   /// `kind` fail at once instead of hanging in turn. Other kinds get a new

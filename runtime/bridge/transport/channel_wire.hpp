@@ -64,6 +64,10 @@ struct failed_pass {
   uint64_t id = 0;
 };
 
+/// Replaces the reply if the executor has computed with a wrong guess about the
+/// node's vectors. It will not guess again.
+struct wrong_guess {};
+
 /// The reply to a request without a result.
 struct done {};
 

@@ -132,6 +132,8 @@ wire_reader executor_channel::next_message() {
     }
     if (received.holds<channel_wire::failed_pass>())
       throw failed_pass_error(received.as<channel_wire::failed_pass>().id);
+    if (received.holds<channel_wire::wrong_guess>())
+      throw wrong_guess_error{};
     if (!received.holds<channel_wire::loaded_source>())
       return received;
     auto [path, content] = received.as<channel_wire::loaded_source>();

@@ -41,6 +41,9 @@ public:
   uint64_t id;
 };
 
+/// See `channel_wire::wrong_guess`. The same executor can repeat the job.
+struct wrong_guess_error : std::exception {};
+
 /// Calls `attempt`, and repeats the call with a warning whenever it throws
 /// `executor_exit_error`. A repeated attempt must start a new executor.
 /// Timeouts and exceptions of Python code are not retried.

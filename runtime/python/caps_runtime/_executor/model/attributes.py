@@ -112,6 +112,10 @@ class Attributes:
         self.round()
         encoded[:] = self._encoded
 
+    def are_changed(self) -> bool:
+        """Whether the values that were last loaded or stored differ from the initial ones."""
+        return bool(self._encoded.any())
+
     def round(self) -> None:
         """Gives the model the values that `store` and `load` would, such as floats for NumPy's.
 

@@ -7,6 +7,7 @@ attribute of the model that holds one such value.
 
 from __future__ import annotations
 
+import functools
 from collections.abc import Sequence
 
 import numpy as np
@@ -25,6 +26,11 @@ class Buffers:
     Most are *plain*: tensors that the model updates in place, and that the vector's dtype holds
     exactly. These are copied in one call, and need no work between steps. Those on a device pass
     through one flat vector there.
+
+    Attributes:
+        has_host_slots: Whether a value is in host memory. Otherwise, the vector may be on the
+            device, and then is not read: `load` assumes the initial attributes, and `store` does
+            not `check_integers`.
     """
 
     def __init__(
@@ -42,11 +48,18 @@ class Buffers:
         self._others = [i for i in range(len(slots)) if i not in self._plain]
         self._largest_integer = 2 / torch.finfo(dtype).eps
         self._on_host = {i for i, slot in enumerate(slots) if slot.tensor().is_cpu}
+        self.has_host_slots = bool(self._on_host)
         if len(self._on_host) < len(slots):
             self._on_device = torch.zeros(self.slots_numel, dtype=dtype, device=device)
             self._device_views = self._splitter.split(self._on_device)
 
     def load(self, vector: torch.Tensor) -> None:
+        if not vector.is_cpu:
+            self.attributes.reset()
+            if self._slots:
+                self._on_device.copy_(vector[: self.slots_numel])
+                self.assign(self._device_views)
+            return
         tensors, views, attributes = self._parts(vector)
         self.attributes.load(attributes)
         if len(self._on_host) < len(views):
@@ -57,22 +70,38 @@ class Buffers:
 
     def store(self, vector: torch.Tensor) -> None:
         """Raises `TaskError` if the vector cannot hold the values."""
+        if not vector.is_cpu:
+            self.attributes.store(encoded := np.empty(self.attributes.numel))
+            if self.attributes.are_changed():
+                vector[self.slots_numel :].copy_(torch.from_numpy(encoded))
+            if self._slots:
+                self._copy_values(self._device_views)
+                vector[: self.slots_numel].copy_(self._on_device)
+            return
         tensors, views, attributes = self._parts(vector)
         self.attributes.store(attributes)
         if not self._slots:
             return
-        values, is_on_device = self._values(), len(self._on_host) < len(views)
-        targets = self._nearest(views) if is_on_device else views
-        copy_all([targets[i] for i in self._plain], list(self._plain.values()))
-        for i in self._others:
-            targets[i].copy_(values[i])
+        is_on_device = len(self._on_host) < len(views)
+        values = self._copy_values(self._nearest(views) if is_on_device else views)
         if is_on_device:
             tensors.copy_(self._on_device)
             for i in self._on_host:
                 views[i].copy_(values[i])
-        # Integers are stored as floats. Look for an inexact one only if some value is that large.
-        if np.abs(tensors.numpy()).max() < self._largest_integer:
+        self.check_integers(np.abs(tensors.numpy()).max(), views)
+
+    def largest_integer(self) -> torch.Tensor | float:
+        """Returns the largest magnitude of the model's integers, without reading the device."""
+        if self._integers is None:
+            return 0
+        self._copy_values(self._device_views)
+        return self._on_device.index_select(0, self._integers).abs().max()
+
+    def check_integers(self, bound: float, views: Sequence[torch.Tensor] = ()) -> None:
+        """Raises `TaskError` if a stored integer is inexact. None of them exceeds `bound`."""
+        if bound < self._largest_integer:
             return
+        views, values = views or self._device_views, self._values()
         for slot, view, value in zip(self._slots, views, values):
             if not value.is_floating_point() and view.abs().max() >= self._largest_integer:
                 raise TaskError(
@@ -107,6 +136,24 @@ class Buffers:
         values = [_checked_value(slot).to(self._dtype, copy=True) for slot in slots]
         for slot, value in zip(slots, values):
             slot.assign(value)
+
+    @functools.cached_property
+    def _integers(self) -> torch.Tensor | None:
+        """The positions of the integers in `_on_device`, if there are any."""
+        positions = self._splitter.split(torch.arange(self.slots_numel, device="cpu"))
+        found = [
+            own.flatten()
+            for own, slot in zip(positions, self._slots)
+            if own.numel() and not slot.tensor().is_floating_point()
+        ]
+        return torch.cat(found).to(self._on_device.device) if found else None
+
+    def _copy_values(self, targets: Sequence[torch.Tensor]) -> list[torch.Tensor]:
+        values = self._values()
+        copy_all([targets[i] for i in self._plain], list(self._plain.values()))
+        for i in self._others:
+            targets[i].copy_(values[i])
+        return values
 
     def _split(
         self, vector: torch.Tensor

@@ -7,9 +7,12 @@ from collections.abc import Iterator, Sequence
 
 import torch
 
+from ..devices import Scalar, read_scalars
+from ..errors import TaskError
 from ..transport.heap import VectorHeap
 from ..transport.task_wire import ModelVectors, Place
 from ..transport.tensors import bits_of
+from .attribute_guess import AttributeGuess
 from .inventory import Inventory
 from .parameters import FlatParameter, SharedParameter
 from .vectors import Gradients, SharedVectors
@@ -19,11 +22,12 @@ class DeviceVectors(SharedVectors):
     """`SharedVectors` for a model on an accelerator.
 
     The parameters point at one flat vector on the device. A request copies a node's weights there,
-    and back if they have changed.
+    and back if they have changed. With vectors on the device, a step waits only in `read_scalars`.
 
     Attributes:
         state: The tensors that `Buffers` loads and stores.
         can_step_in_place: Whether `in_place` is available.
+        guess: About the attributes of a node whose buffers stay on the device.
     """
 
     def __init__(
@@ -36,8 +40,11 @@ class DeviceVectors(SharedVectors):
         self._target: Place | None = None
         #: Saves comparing the weights with those, which waits for the device.
         self._has_stepped = False
-        #: The node's buffers, of which `_buffer_vector` is a copy on the host.
+        #: The node's buffers. `_buffer_vector` is the same tensor, or a copy on the host.
         self._buffer_target = self._buffer_vector
+        self.guess = AttributeGuess()
+        #: What `read_scalars` has found, if it has compared the weights.
+        self._has_new_weights: bool | None = None
         self._flat: dict[str, SharedParameter] = {
             slot.name: FlatParameter(slot, self.parameters[slot.name])
             for slot in inventory.parameters
@@ -85,6 +92,24 @@ class DeviceVectors(SharedVectors):
         super().store()
         if self._buffer_target is not self._buffer_vector:
             self._buffer_target.copy_(self._buffer_vector)
+        self.guess.note(self.buffers.attributes.are_changed())
+
+    def read_scalars(self, scalars: list[Scalar]) -> list[float]:
+        compares = self._target is None and not self._buffer_target.is_cpu
+        deviation, largest, differs, *result = read_scalars(
+            [
+                0 if self.guess.deviation is None else self.guess.deviation,
+                0 if self._buffer_vector.is_cpu else self.buffers.largest_integer(),
+                (bits_of(self.weights) != bits_of(self._original)).any() if compares else 0,
+                *scalars,
+            ]
+        )
+        if deviation:
+            raise TaskError("the node has other attributes")  # the executor then asks for a repeat
+        self.guess.deviation = None
+        self.buffers.check_integers(largest)
+        self._has_new_weights = bool(differs) if compares else None
+        return result
 
     def store_weights(self, names: Sequence[str]) -> None:
         super().store_weights(names)
@@ -104,6 +129,8 @@ class DeviceVectors(SharedVectors):
         super().take_back()
 
     def has_new_weights(self) -> bool:
+        if self._has_new_weights is not None:
+            return self._has_new_weights
         return not torch.equal(bits_of(self.weights), bits_of(self._original))
 
     def release_gradients(self) -> None:
@@ -123,19 +150,21 @@ class DeviceVectors(SharedVectors):
         self._has_stepped = True
 
     def _open(self, offset: int, is_written: bool) -> None:
-        self._has_stepped = False
+        self._has_stepped, self._has_new_weights = False, None
         self._original = self.weights  # frees the previous node's weights first
         self._original = self.input(self.place(offset))
         self._target = self.place(offset) if is_written else None
         self.weights.copy_(self._original)
         self._select(self._selected)
 
-    def _open_buffers(self, model: ModelVectors) -> None:
+    def _open_buffers(self, model: ModelVectors, is_for_steps: bool) -> None:
         self._buffer_target = self._buffers_of(model)
-        if self._buffer_target.is_cpu:
+        may_stay = is_for_steps and not self.buffers.has_host_slots
+        if self._buffer_target.is_cpu or (may_stay and self.guess.begin(self.attributes_of(model))):
             self._buffer_vector = self._buffer_target
         else:
             self._buffer_vector = self._host_buffers.copy_(self._buffer_target)
+            self.guess.note(bool(self._buffer_vector[self.buffers.slots_numel :].any()))
 
     def _open_gradient(self, offset: int) -> torch.Tensor:
         return self._heap.at(self.place(offset)).to(self.weights.device, copy=True)

@@ -12,6 +12,7 @@ from collections.abc import Iterable, Sequence
 
 import torch
 
+from ..devices import Scalar, read_scalars
 from ..transport.heap import (
     Heap,
     ReadOnlyInput,
@@ -79,19 +80,20 @@ class SharedVectors:
         """Returns a vector of the runtime on the model's device. It must not be modified."""
         return self._heap.at(place)
 
-    def read(self, model: ModelVectors) -> None:
+    def read(self, model: ModelVectors, is_for_steps: bool = False) -> None:
         """Loads a model whose weights must stay as they are in the runtime.
 
-        The user's code may still write to them, but that changes only a private copy.
+        The user's code may still write to them, but that changes only a private copy. If the model
+        `is_for_steps`, each of these must end with `read_scalars`.
         """
         self._open(model.weights, is_written=False)
-        self._open_buffers(model)
+        self._open_buffers(model, is_for_steps)
         self.load()
 
-    def edit(self, model: ModelVectors) -> None:
-        """Loads a model whose weights are updated in place."""
+    def edit(self, model: ModelVectors, is_for_steps: bool = False) -> None:
+        """Like `read`, for a model whose weights are updated in place."""
         self._open(model.weights, is_written=True)
-        self._open_buffers(model)
+        self._open_buffers(model, is_for_steps)
         self.load()
 
     def edit_weights(self, offset: int) -> None:
@@ -170,6 +172,10 @@ class SharedVectors:
         """Whether the user's code has changed the weights of `read`. Call `store` first."""
         return self._input_weights.has_changed()
 
+    def read_scalars(self, scalars: list[Scalar]) -> list[float]:
+        """Reads the numbers of a step, and with them those that check the model."""
+        return read_scalars(scalars)
+
     def copy_to(self, model: ModelVectors) -> None:
         self._heap.at(self.place(model.weights)).copy_(self.weights)
         self._buffers_of(model).copy_(self._buffer_vector)
@@ -243,7 +249,7 @@ class SharedVectors:
         )
         self._select(self._cached_weights(self.weights))
 
-    def _open_buffers(self, model: ModelVectors) -> None:
+    def _open_buffers(self, model: ModelVectors, is_for_steps: bool) -> None:
         self._buffer_vector = self._buffers_of(model)
 
     @functools.cached_property

@@ -90,10 +90,13 @@ class StepResult:
             torch._foreach_mul_(gradients, scale.to(gradients[0].dtype))
             self.norm = scale * self.norm
 
-    def report(self) -> StepReport:
-        if isinstance(self.norm, torch.Tensor):  # read the scores too, and so wait only once
+    def report(self, vectors: SharedVectors | None = None) -> StepReport:
+        """Waits for a device only once, if necessary through the `vectors` of a training step."""
+        is_on_device = vectors is not None and not vectors.weights.is_cpu
+        if is_on_device or isinstance(self.norm, torch.Tensor):
+            read = read_scalars if vectors is None else vectors.read_scalars
             means = [value for own, _ in self.scores for value in (own.loss, *own.metrics.values())]
-            self.norm, *rest = read_scalars([self.norm, *means])
+            self.norm, *rest = read([self.norm, *means])
             numbers = iter(rest)
             for scores, _ in self.scores:
                 scores.loss = torch.tensor(next(numbers), dtype=torch.float64, device="cpu")
@@ -217,7 +220,7 @@ class Session:
             result = self.trainer.custom_step(step, lambda: self.optimizers[0].scheduled(rates))
         else:
             result = self.trainer.gradient(step)
-        report = result.report()
+        report = result.report(vectors)
         # The node keeps the last gradient. Store it now, because the update may modify it.
         if is_last and self.optimizers:
             vectors.store_gradients(result.gradients, vectors.place(self._gradient_offset))

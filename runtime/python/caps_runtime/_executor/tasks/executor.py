@@ -43,7 +43,7 @@ from ..data.prefetch import Request
 from ..data.random_splits import build_with_fixed_splits
 from ..data.streams import StreamSplit
 from ..devices import count_and_free_bytes, is_out_of_memory, to_device
-from ..errors import ProtocolError, TaskError, format_error
+from ..errors import CorruptModelError, ProtocolError, TaskError, format_error
 from ..evaluation.evaluation_dry_run import EvaluationDryRun
 from ..evaluation.whole_set import WholeSetMetrics
 from ..lanes.pool import LanePool
@@ -64,7 +64,7 @@ from ..steps import loss_scaling
 from ..steps.training import Session, StepResult, Trainer
 from ..transport import task_wire as wire
 from ..transport.channel import Channel, RequestHandler
-from ..transport.channel_wire import Done
+from ..transport.channel_wire import Done, WrongGuess
 from ..transport.heap import DeviceHeap, Heap, VectorHeap
 from ..user_code.determinism import use_deterministic_kernels
 from ..user_code.embedding import process_settings, python_library_for
@@ -120,9 +120,13 @@ class Executor(RequestHandler):
         is_evaluation = method in ("evaluate", "try_evaluation", "whole_set_metrics")
         try:
             return super().dispatch(method, request)
-        except (TaskError, ProtocolError):
+        except (CorruptModelError, ProtocolError):
             raise
         except Exception as error:
+            if method in ("gradient", "train") and self._has_guessed_wrong():
+                return WrongGuess()
+            if isinstance(error, TaskError):
+                raise
             if is_out_of_memory(error):
                 raise TaskError(format_error(error) + _FULL_DEVICE_ADVICE) from None
             if advice := self._single_sample_advice(is_evaluation):
@@ -264,7 +268,7 @@ class Executor(RequestHandler):
         if self._lanes and self._lanes.accepts(step) and request.result.dtype == vectors.dtype:
             assert isinstance(vectors, DeviceVectors)
             return gradient_in_lane(self._lanes, vectors, request)
-        vectors.read(request.model)
+        vectors.read(request.model, is_for_steps=True)
         if request.clip_norm and self._clipper is not None:
             total = self._clipped_sum(self._clipper, step.batches[0], request.clip_norm)
             self._heap.at(request.result).copy_(total)
@@ -277,10 +281,11 @@ class Executor(RequestHandler):
             )
             vectors.store_gradients(result.gradients, request.result)
         vectors.store()
+        report = result.report(vectors)
         returned = (
             None if request.optimizer_state is None else self._optimizer_pool.return_state()[0]
         )
-        return wire.ComputedGradient(result.report(), vectors.has_new_weights(), returned)
+        return wire.ComputedGradient(report, vectors.has_new_weights(), returned)
 
     def train(self, request: wire.Train) -> wire.TakenSteps:
         """Takes local steps until the time is up. The next request continues the session.
@@ -299,7 +304,7 @@ class Executor(RequestHandler):
                 return train_in_lane(
                     self._lanes, self._vectors, self._trainer, self._optimizer_pool, request
                 )
-            self._session = self._start_session(request.start)
+            self._session = self._start_session(request.start, is_for_steps=True)
         assert self._session is not None
         reports = []
         for step in request.steps:
@@ -463,8 +468,11 @@ class Executor(RequestHandler):
         stepped = [name for name, skip in zip(optimizer.names, request.skipped) if not skip]
         optimizer.step({**self._vectors.load_gradients(request.gradient, stepped)}, request.rates)
 
-    def _start_session(self, start: wire.SessionStart) -> Session:
-        self._vectors.edit(start.model)
+    def _has_guessed_wrong(self) -> bool:
+        return isinstance(self._vectors, DeviceVectors) and self._vectors.guess.was_wrong()
+
+    def _start_session(self, start: wire.SessionStart, is_for_steps: bool = False) -> Session:
+        self._vectors.edit(start.model, is_for_steps)
         optimizers = self._optimizer_pool.load_state(*start.optimizer_states)
         return Session(self._trainer, optimizers, start)
 

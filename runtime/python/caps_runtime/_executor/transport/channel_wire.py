@@ -64,6 +64,11 @@ class FailedPass:
 
 
 @dataclass
+class WrongGuess:
+    """Replaces the reply if the runtime must repeat the request; see `AttributeGuess`."""
+
+
+@dataclass
 class Done:
     """The reply to a request without a result."""
 
