@@ -90,7 +90,7 @@ def summarize(metrics):
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("text", type=Path, help="Tiny Shakespeare's input.txt")
-    parser.add_argument("--program", default=shutil.which("caps_runtime") or "build/caps_runtime")
+    parser.add_argument("--program", default=shutil.which("build/caps_runtime") or "caps_runtime")
     parser.add_argument("--out", type=Path, default="runs/caps-study")
     parser.add_argument("--only", nargs="+", choices=WORKLOADS, default=WORKLOADS, help="workloads")
     parser.add_argument("--methods", nargs="+", help="those to run besides float32 and CaPS [all]")

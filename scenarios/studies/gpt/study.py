@@ -251,7 +251,7 @@ def main():
     parser.add_argument("trace", type=Path, help="Bamboo's p3-trace.csv")
     parser.add_argument("--host-profile", default="ideal")
     parser.add_argument("--retime", type=pd.read_csv, help="earlier results, in place of a search")
-    parser.add_argument("--program", default=shutil.which("caps_runtime") or "build/caps_runtime")
+    parser.add_argument("--program", default=shutil.which("build/caps_runtime") or "caps_runtime")
     parser.add_argument("--out", type=Path, default="runs/gpt")
     parser.add_argument("--jobs", type=int, default=2, help="methods that run at a time")
     parser.add_argument(
